@@ -212,8 +212,7 @@ Batch::Verdict Batch::Keep(PendingCommand& pending, Proposal proposal, const Vie
                            const LockedState& state) {
   const bool begins_branch =
       kept_.empty() && lineage_ != nullptr && lineage_->IsDue(proposal, view, state);
-  if (begins_branch ? lineage_->IsBehind(view, state)
-                    : !kept_.empty() && proposal.changes_lineage()) {
+  if (begins_branch ? lineage_->IsBehind(view, state) : !kept_.empty() && proposal.detaches) {
     return Verdict::kDeferred;
   }
   if (kept_.empty()) {

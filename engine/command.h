@@ -45,15 +45,11 @@ struct Proposal {
   // The records repeat writes that the store has lost, so a fenced stream takes them without a
   // term. The term that made them is over.
   bool repeats_lost_writes = false;
-  // These two are private to Halo, and go into a lineage record. They need another record, or an
-  // audit entry. The first gives the store a new id, and the second records a finished upgrade.
+  // Gives the store a new id, in a lineage record. It needs another record, or an audit entry.
   bool detaches = false;
-  std::uint32_t finishes_level = 0;
   // After a conflict, Decide may be called again with a view that has the batch's uncommitted rows.
   // Finish then waits for their commit. Set it only if Decide has no effect outside the command.
   bool shares_commit = false;
-
-  bool changes_lineage() const { return detaches || finishes_level != 0; }
 };
 
 struct DecideContext {

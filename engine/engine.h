@@ -57,16 +57,10 @@ class Engine {
   // Returns how many streams the backend itself found with another history when it was opened.
   virtual std::uint64_t history_changes_at_open() const { return 0; }
 
-  // Returns the lowest feature level that the store admitted when it was opened, or after
-  // RequireLevel. It is 0 if the store admits every release. Never blocks.
-  virtual std::uint32_t required_level() const { return 0; }
-
-  // Makes the store refuse releases below `level` for good, also those that are running. Blocks.
-  // Fails with kFailedPrecondition if the store needs a migration first, and otherwise as a write
-  // does. It may be repeated.
-  virtual absl::Status RequireLevel(std::uint32_t /*level*/, Deadline /*deadline*/) {
-    return absl::UnimplementedError("this backend cannot refuse older releases");
-  }
+  // Makes the store refuse all earlier releases for good, also those that are running, and keeps it
+  // so after a restore (docs/reference/tables.md#the-version-barrier). Blocks, and fails as a write
+  // does. It may be repeated. A backend that stores nothing does nothing.
+  virtual absl::Status RaiseBarrier(Deadline /*deadline*/) { return absl::OkStatus(); }
 
   // From now on, once another machine fails to answer within half a second, all calls fail at once.
   // A commit under way then has an unknown outcome. Never blocks. A local backend does nothing.

@@ -8,7 +8,6 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
-#include "engine/replica_note.h"
 #include "engine/roster.h"
 
 namespace engine::inline halo {
@@ -71,11 +70,6 @@ absl::Status Heartbeat::last_failure() const {
   return failure_;
 }
 
-std::uint32_t Heartbeat::feature_level() const {
-  MutexLock lock(mutex_);
-  return feature_level_;
-}
-
 Heartbeat::Counters Heartbeat::counters() const {
   MutexLock lock(mutex_);
   return counters_;
@@ -97,13 +91,13 @@ void Heartbeat::BeatUntilStopped() {
 
 void Heartbeat::BeatOnce() {
   const std::vector<FoldedStream> folded = Folded();
-  Replica self{options_.replica, {}, options_.feature_level, folded, options_.version};
+  Replica self{options_.replica, {}, folded, options_.version};
   if (options_.roster != nullptr) {
-    options_.roster->AppendNote(self.streams);
-    TakeNote(self);
+    options_.roster->Describe(self);
   }
   const Duration sent = SystemClock().SinceBoot();
   const absl::StatusOr<Pulse> pulse = presence_.Beat(self, Deadline::After(options_.timeout));
+  LogChange(pulse.status());
   if (pulse.ok()) {
     Remember(folded, pulse->life);
     Compare(*pulse);
@@ -111,15 +105,9 @@ void Heartbeat::BeatOnce() {
     if (options_.roster != nullptr) {
       options_.roster->SetHeard({*pulse, options_.replica, SystemClock().SinceBoot(), patience});
     }
-    std::uint32_t level = options_.feature_level;
-    for (const Replica& replica : pulse->replicas) {
-      level =
-          GUARD("heartbeat.feature-level", false) ? level : std::min(level, replica.feature_level);
-    }
     MutexLock lock(mutex_);
     acknowledged_ = sent;
     failure_ = absl::OkStatus();
-    feature_level_ = level;
     ++counters_.beats;
     counters_.replicas = pulse->replicas.size();
     counters_.names.clear();
@@ -135,17 +123,22 @@ void Heartbeat::BeatOnce() {
     failure_ = pulse.status();
     ++counters_.failed;
   }
-  if (last_failed_ != !pulse.ok()) {
-    last_failed_ = !pulse.ok();
-    Log(last_failed_ ? Severity::kWarning : Severity::kInfo,
-        last_failed_ ? "heartbeat not acknowledged" : "heartbeat acknowledged again",
-        {{"replica", options_.replica}, {"status", pulse.status().ToString()}});
-  }
   changed_.SignalAll();
   if (pulse.ok()) {
     proof_.Acknowledged(pulse->life.origin, sent);
   } else {
     proof_.Failed(pulse.status());
+  }
+}
+
+// An outage can end in a store that needs an administrator, such as a restored one that lacks a
+// migration. That failure is logged too.
+void Heartbeat::LogChange(const absl::Status& status) const {
+  const absl::Status last = last_failure();
+  if (status.ok() != last.ok() || (absl::IsFailedPrecondition(status) && status != last)) {
+    Log(status.ok() ? Severity::kInfo : Severity::kWarning,
+        status.ok() ? "heartbeat acknowledged again" : "heartbeat not acknowledged",
+        {{"replica", options_.replica}, {"status", status.ToString()}});
   }
 }
 
@@ -191,12 +184,10 @@ std::optional<std::uint64_t> Heartbeat::OursAt(const FoldedStream& theirs) const
   if (stream == remembered_.end()) {
     return std::nullopt;
   }
-  // After a loss, either of us may still have the other history. The newest state is searched
-  // first, because an older release does not say which history it means.
+  // After a loss, either of us may still have the other history.
   const auto is_comparable = [&theirs](const FoldedStream& ours) {
     return ours.position == theirs.position && ours.fold_version == theirs.fold_version &&
-           GUARD("heartbeat.same-history",
-                 theirs.history == Digest::kEmpty || theirs.history == ours.history);
+           GUARD("heartbeat.same-history", theirs.history == ours.history);
   };
   const auto same = std::find_if(stream->second.rbegin(), stream->second.rend(), is_comparable);
   return same == stream->second.rend() ? std::nullopt : std::optional(same->state_digest);

@@ -1,11 +1,10 @@
-// Heartbeat says twice a second that this replica is alive, and draws three conclusions.
+// Heartbeat says twice a second that this replica is alive, and draws two conclusions.
 //
 //   - The life of the store that acknowledged it may decide: engine/proof.h is told, with the
 //     moment from before it was sent.
 //   - What the other replicas folded is compared with what was folded here, wherever history,
 //     position and fold version are equal. A difference that is there twice in a row is an alarm:
 //     one of the two is wrong and nobody knows which, so nothing is proven here until it is gone.
-//   - New record types may be written from the feature level that every replica has.
 
 #pragma once
 
@@ -35,7 +34,6 @@ struct HeartbeatOptions {
   Duration timeout = std::chrono::seconds(2);
   // See Replica.
   std::string replica = {};
-  std::uint32_t feature_level = 1;
   Roster* roster = nullptr;  // Optional; must outlive the heartbeat.
   std::string version = {};  // The program's release.
 };
@@ -60,9 +58,6 @@ class Heartbeat {
   // Returns why the last beat failed, in the backend's words.
   absl::Status last_failure() const;
 
-  // What every replica that was alive at the last beat can read; 1, the least there is, before.
-  std::uint32_t feature_level() const;
-
   struct Counters {
     std::uint64_t beats = 0;  // Acknowledged.
     std::uint64_t failed = 0;
@@ -85,6 +80,7 @@ class Heartbeat {
 
   void BeatUntilStopped();
   void BeatOnce();
+  void LogChange(const absl::Status& status) const;
   std::vector<FoldedStream> Folded() const;
   void Remember(const std::vector<FoldedStream>& folded, const Life& life);
   void Compare(const Pulse& pulse);
@@ -102,7 +98,6 @@ class Heartbeat {
   std::map<StreamId, std::deque<FoldedStream>> remembered_;  // Oldest first.
   Origin remembered_of_;
   std::map<Key, Suspicion> suspicions_;
-  bool last_failed_ = false;
 
   mutable Mutex mutex_;
   CondVar changed_;
@@ -110,7 +105,6 @@ class Heartbeat {
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   std::optional<Duration> acknowledged_ ABSL_GUARDED_BY(mutex_);  // When that beat was sent.
   absl::Status failure_ ABSL_GUARDED_BY(mutex_);                  // Of the last beat.
-  std::uint32_t feature_level_ ABSL_GUARDED_BY(mutex_) = 1;
   Counters counters_ ABSL_GUARDED_BY(mutex_);
   Thread thread_;
 };

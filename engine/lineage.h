@@ -2,7 +2,8 @@
 //
 // A process adds a record with a random id to its first write on each incarnation, and after a
 // loss. Two histories therefore part just before the first record that they do not share, or where
-// the shorter one ends. Older releases add none, so that is proven only after a finished upgrade.
+// the shorter one ends. Releases up to 0.4.0 added none, so that is proven only from where the
+// store has refused them.
 
 #pragma once
 
@@ -14,14 +15,14 @@
 
 namespace engine::inline halo {
 
-// Every release from this feature level on writes lineage records.
+// The Branch::finished_level of every new record.
 inline constexpr std::uint32_t kLineageLevel = 3;
 
 // One lineage record. Its branch lasts until the next one.
 struct Branch {
   std::string store_id;
   std::string id;
-  // No release below this feature level writes from here on. It is 0 before any finished upgrade.
+  // With kLineageLevel, every later writer adds records. It is 0 where 0.4.0 could still write.
   std::uint32_t finished_level = 0;
   bool is_detached = false;  // An operator gave a copy this store id.
   Tx tx = Tx::kBeforeFirst;  // The row has it, so no payload does.

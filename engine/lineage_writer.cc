@@ -15,9 +15,9 @@ bool LineageWriter::IsDue(const Proposal& proposal, const View& view,
   }
   // Kills must go on even if damage hides the store's id.
   if (absl::IsDataLoss(stream->health) && stream->position == Position::kBeforeFirst) {
-    return proposal.changes_lineage();
+    return proposal.detaches;
   }
-  return proposal.changes_lineage() || !committed_ ||
+  return proposal.detaches || !committed_ ||
          GUARD_AGAINST("lineage.new-incarnation", committed_->first != state.news.origin) ||
          GUARD_AGAINST("lineage.after-loss", committed_->second != count_losses_());
 }
@@ -32,7 +32,7 @@ absl::StatusOr<RecordDraft> LineageWriter::Draft(const Proposal& proposal, const
                                                  const LockedState& state) {
   const StreamId stream = options_.format.stream;
   const absl::Status& health = view.Find(stream)->health;
-  if (!health.ok() && (!absl::IsDataLoss(health) || proposal.changes_lineage())) {
+  if (!health.ok() && (!absl::IsDataLoss(health) || proposal.detaches)) {
     return health;
   }
   Branch branch = Lineage::In(view, stream).newest();
@@ -44,9 +44,7 @@ absl::StatusOr<RecordDraft> LineageWriter::Draft(const Proposal& proposal, const
     branch.store_id = NewUuidV7(state.now, SystemRandom());
     branch.is_detached = proposal.detaches;
   }
-  const bool is_new = state.last_tx == Tx::kBeforeFirst;
-  branch.finished_level =
-      std::max(is_new ? required_level_ : branch.finished_level, proposal.finishes_level);
+  branch.finished_level = kLineageLevel;
   drafted_.emplace(state.news.origin, count_losses_());
   return RecordDraft{.stream = stream, .key = {}, .payload = options_.format.encode(branch)};
 }

@@ -19,12 +19,9 @@ struct LineageOptions {
 // Only the committer's thread uses it. Never blocks.
 class LineageWriter {
  public:
-  // A store that is still empty begins at `required_level`. `count_losses` rises with each loss.
-  LineageWriter(LineageOptions options, std::uint32_t required_level,
-                std::function<std::uint64_t()> count_losses)
-      : options_(std::move(options)),
-        required_level_(required_level),
-        count_losses_(std::move(count_losses)) {}
+  // `count_losses` rises with each loss.
+  LineageWriter(LineageOptions options, std::function<std::uint64_t()> count_losses)
+      : options_(std::move(options)), count_losses_(std::move(count_losses)) {}
 
   // Whether a transaction that begins with `proposal` needs a record.
   bool IsDue(const Proposal& proposal, const View& view, const LockedState& state) const;
@@ -40,7 +37,6 @@ class LineageWriter {
   using Period = std::pair<Origin, std::uint64_t>;
 
   const LineageOptions options_;
-  const std::uint32_t required_level_;
   const std::function<std::uint64_t()> count_losses_;
   std::optional<Period> drafted_;
   std::optional<Period> committed_;

@@ -54,13 +54,6 @@ class Loader : public LoadSink {
   // Returns the store's time when the load began.
   virtual Timestamp started_at() const = 0;
 
-  // Returns the Engine::required_level that the empty store had when the load began.
-  virtual std::uint32_t required_level() const { return 0; }
-  // Gives the store a higher or lower one with the commit. Fails as Engine::RequireLevel does.
-  virtual absl::Status SetRequiredLevel(std::uint32_t /*level*/) {
-    return absl::UnimplementedError("this backend cannot refuse older releases");
-  }
-
   // These two read from the store what it holds so far.
   virtual absl::Status ReadJournal(LoadSink& sink) = 0;
   virtual absl::StatusOr<std::int64_t> CountRows(const SideTable& table) = 0;

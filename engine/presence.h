@@ -21,6 +21,10 @@ namespace engine::inline halo {
 // Whoever was silent for longer is forgotten.
 inline constexpr Duration kPresenceTime = std::chrono::minutes(1);
 
+// The column `feature_level` of a stored heartbeat always has this value. With a lower one, a
+// replica of 0.6.0 would stop its retention and erasures during a rolling upgrade.
+inline constexpr std::int32_t kStoredFeatureLevel = 3;
+
 // One life of the store's server, and its number: 1 or more, greater for a later life.
 struct Life {
   Origin origin;
@@ -34,7 +38,7 @@ struct FoldedStream {
   Position position = Position::kBeforeFirst;
   std::uint32_t fold_version = 0;
   std::uint64_t state_digest = 0;
-  // The digest of the row at `position`, which names the history. Older releases leave it empty.
+  // The digest of the row at `position`, which names the history.
   Digest history = Digest::kEmpty;
   friend bool operator==(const FoldedStream&, const FoldedStream&) = default;
 };
@@ -42,8 +46,6 @@ struct FoldedStream {
 struct Replica {
   std::string name;  // [A-Za-z0-9._-]{1,128}, one a process.
   Timestamp at;      // When it said so, on the store's clock; the store fills it in.
-  // The newest record types that it can read: 1 or more.
-  std::uint32_t feature_level = 1;
   std::vector<FoldedStream> streams;
   // These are for people to read, and are empty if the replica has not told them.
   std::string version = {};

@@ -5,7 +5,6 @@
 
 #include "engine/base/guard.h"
 #include "engine/elector.h"
-#include "engine/replica_note.h"
 
 namespace engine::inline halo {
 
@@ -35,8 +34,7 @@ void Roster::AddTerm(const std::shared_ptr<const Term>& term) {
   terms_.push_back(term);
 }
 
-void Roster::AppendNote(std::vector<FoldedStream>& streams) const {
-  Replica self;
+void Roster::Describe(Replica& self) const {
   std::vector<std::weak_ptr<const Term>> terms;
   {
     MutexLock lock(mutex_);
@@ -51,7 +49,6 @@ void Roster::AppendNote(std::vector<FoldedStream>& streams) const {
       self.leases.push_back(term->fence().lease);
     }
   }
-  AppendNoteOf(self, streams);
 }
 
 void Roster::SetHeard(Heard heard) {

@@ -1,8 +1,6 @@
 // Roster: which replica runs where and holds which leases, as told in heartbeats.
 //
-// A heartbeat has room only for streams. A replica's host and leases therefore travel as text in
-// elements whose stream numbers no catalogue has (docs/reference/tables.md). Older releases pass
-// them over. They are for people to read: no decision rests on them.
+// This is for people to read: no decision rests on it.
 
 #pragma once
 
@@ -21,10 +19,10 @@ class Term;
 class Roster {
  public:
   struct Member {
-    Replica replica;  // Its `streams` are only the real ones.
+    Replica replica;
     bool is_self = false;
     bool is_live = false;
-    // Empty if the replica has not told it, as older releases do not. Its leases are unknown then.
+    // Empty if the replica has not told it. Its leases are unknown then.
     std::string host = {};
     // Empty if it is not live, because another replica may have them by now.
     std::vector<std::string> leases = {};
@@ -39,11 +37,12 @@ class Roster {
     std::vector<Member> Members() const;
   };
 
-  // Heartbeats tell nothing until this is called. `host` has no line break.
+  // Heartbeats tell nothing until this is called.
   void SetHost(std::string host);
   // Heartbeats name the term's lease for as long as the term is valid.
   void AddTerm(const std::shared_ptr<const Term>& term);
-  void AppendNote(std::vector<FoldedStream>& streams) const;
+  // Fills in the host and the leases.
+  void Describe(Replica& self) const;
 
   void SetHeard(Heard heard);
   // Null before the first acknowledged heartbeat.

@@ -1,12 +1,12 @@
--- The counters of the gateways' budgets. A server starts without these tables, and answers 503 on
--- the budget routes until they exist.
+-- The counters of the gateways' budgets.
+--
+-- It may run again over its own objects, which `pg_restore --clean` of an older dump leaves behind.
 --
 -- Needs: a binary of schema 2 or newer.
 -- Locks: none on existing tables.
 -- min-binary-schema: 2
--- optional
 
-create table halo_budget_buckets (
+create table if not exists halo_budget_buckets (
   budget bytea not null,
   key bytea not null,
   start timestamptz not null,
@@ -19,7 +19,7 @@ create table halo_budget_buckets (
 -- One batch may update every row of a page. With room for that, updates stay on their page and add
 -- nothing to the indexes.
 with (fillfactor = 45);
-create index halo_budget_buckets_expiry on halo_budget_buckets (expires_at);
+create index if not exists halo_budget_buckets_expiry on halo_budget_buckets (expires_at);
 comment on table halo_budget_buckets is 'What each counter spent in each span of time.';
 comment on column halo_budget_buckets.budget is 'The name of the budget in the policy.';
 comment on column halo_budget_buckets.key is 'user:ID, group:NAME, ring:NAME or org.';
@@ -28,17 +28,17 @@ comment on column halo_budget_buckets.expires_at is 'The row may be pruned from 
 comment on column halo_budget_buckets.nano_usd is 'Billionths of a dollar spent.';
 comment on column halo_budget_buckets.tokens is 'Tokens spent.';
 
-create table halo_budget_batches (
+create table if not exists halo_budget_batches (
   id bytea not null,
   expires_at timestamptz not null,
   constraint halo_budget_batches_pkey primary key (id)
 );
-create index halo_budget_batches_expiry on halo_budget_batches (expires_at);
+create index if not exists halo_budget_batches_expiry on halo_budget_batches (expires_at);
 comment on table halo_budget_batches is 'The batches of usage that were counted in the last hour.';
 comment on column halo_budget_batches.id is 'The id that the gateway chose.';
 comment on column halo_budget_batches.expires_at is 'The id counts as new from then on.';
 
-create table halo_budget_reservations (
+create table if not exists halo_budget_reservations (
   id bytea not null,
   budget bytea not null,
   key bytea not null,
@@ -48,10 +48,10 @@ create table halo_budget_reservations (
   constraint halo_budget_reservations_pkey primary key (budget, key, id),
   constraint halo_budget_reservations_amounts check (nano_usd >= 0 and tokens >= 0)
 );
-create index halo_budget_reservations_id on halo_budget_reservations (id);
+create index if not exists halo_budget_reservations_id on halo_budget_reservations (id);
 -- The condition holds for every row. Only pruning states it, so that no plan reads one counter by
 -- walking all live reservations.
-create index halo_budget_reservations_expiry on halo_budget_reservations (expires_at)
+create index if not exists halo_budget_reservations_expiry on halo_budget_reservations (expires_at)
   where tokens >= 0;
 comment on table halo_budget_reservations is 'What running calls may still spend, by counter.';
 comment on column halo_budget_reservations.id is 'The id of the reservation.';

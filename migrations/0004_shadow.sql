@@ -1,11 +1,12 @@
 -- The budgets, jobs and pairs of halo-shadow. halo-server does not use these tables.
 --
+-- It may run again over its own objects, which `pg_restore --clean` of an older dump leaves behind.
+--
 -- Needs: a binary of schema 2 or newer.
 -- Locks: none on existing tables.
 -- min-binary-schema: 2
--- optional
 
-create table halo_shadow_budgets (
+create table if not exists halo_shadow_budgets (
   scope text not null,
   spent bigint not null default 0,
   reserved bigint not null default 0,
@@ -17,7 +18,7 @@ comment on column halo_shadow_budgets.scope is 'The value of --budget-scope.';
 comment on column halo_shadow_budgets.spent is 'Billionths of a dollar charged.';
 comment on column halo_shadow_budgets.reserved is 'Billionths of a dollar that open jobs hold.';
 
-create table halo_shadow_jobs (
+create table if not exists halo_shadow_jobs (
   id text not null,
   scope text not null,
   experiment text not null,
@@ -30,7 +31,7 @@ create table halo_shadow_jobs (
   lost_at timestamptz,
   constraint halo_shadow_jobs_pkey primary key (id)
 );
-create index halo_shadow_jobs_lost on halo_shadow_jobs (lost_at);
+create index if not exists halo_shadow_jobs_lost on halo_shadow_jobs (lost_at);
 comment on table halo_shadow_jobs is 'The accepted jobs that have no pair: open or lost.';
 comment on column halo_shadow_jobs.id is 'The id of the reservation, and later of the pair.';
 comment on column halo_shadow_jobs.scope is 'The budget that pays for the job.';
@@ -43,13 +44,13 @@ comment on column halo_shadow_jobs.heartbeat_at is 'When that process last renew
 comment on column halo_shadow_jobs.started is 'Whether the upstreams may have been called.';
 comment on column halo_shadow_jobs.lost_at is 'When the job was charged without a pair.';
 
-create table halo_shadow_pairs (
+create table if not exists halo_shadow_pairs (
   id text collate "C" not null,
   at timestamptz not null,
   pair bytea not null,
   constraint halo_shadow_pairs_pkey primary key (id)
 );
-create index halo_shadow_pairs_order on halo_shadow_pairs (at, id);
+create index if not exists halo_shadow_pairs_order on halo_shadow_pairs (at, id);
 comment on table halo_shadow_pairs is 'Mirrored requests with the responses of both sides.';
 comment on column halo_shadow_pairs.id is 'The id of the job.';
 comment on column halo_shadow_pairs.at is 'When both sides had answered.';

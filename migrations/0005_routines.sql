@@ -1,17 +1,18 @@
 -- Routines that let a replica catch up and append in one round trip each, also behind a pooler:
--- PL/pgSQL keeps their plans in the server's session. A server starts without them and is slower.
--- docs/journal.md explains their rules.
+-- PL/pgSQL keeps their plans in the server's session. docs/internals/journal.md explains
+-- their rules.
 --
 -- They run with the caller's rights. A routine's body does not follow a renamed schema, so the
 -- caller sets its search_path, or passes it as the first of the settings, which last until the
 -- transaction ends.
 --
+-- It may run again over its own objects, which `pg_restore --clean` of an older dump leaves behind.
+--
 -- Needs: a binary of schema 2 or newer.
 -- Locks: none on existing tables.
 -- min-binary-schema: 2
--- optional
 
-create function halo_catch_up(
+create or replace function halo_catch_up(
   streams integer[], positions bigint[], newest_of integer,
   quiet_server timestamptz, quiet_snapshot text,
   setting_names text[] default null, setting_values text[] default null)
@@ -73,7 +74,7 @@ comment on function halo_catch_up is
   'Returns who answers, then the rows after each position; of `newest_of` only the last one. A '
   'further row without a record, or a gap, says that the caller has to read in pages instead.';
 
-create function halo_tails(chained_streams integer[])
+create or replace function halo_tails(chained_streams integer[])
 returns table (
   stream_id integer, floor bigint, floor_digest bigint, floor_rows bigint, floor_sum bigint,
   row_position bigint, tx bigint, at timestamptz, digest bigint, record bytea,
@@ -94,7 +95,7 @@ end
 $$;
 comment on function halo_tails is 'Returns where each stream ends.';
 
-create function halo_insert(
+create or replace function halo_insert(
   row_streams integer[], row_positions bigint[], row_txs bigint[], row_keys bytea[],
   row_previous bigint[], row_flags smallint[], row_times timestamptz[], row_checksums bigint[],
   row_digests bigint[], row_records bytea[], new_rows bigint,
@@ -124,7 +125,7 @@ comment on function halo_insert is
   'Inserts rows and responses for a caller that has the lock. Returns false if a trigger, a rule '
   'or a policy has dropped one; the caller must then roll back.';
 
-create procedure halo_append(
+create or replace procedure halo_append(
   -- The arguments of halo_insert.
   row_streams integer[], row_positions bigint[], row_txs bigint[], row_keys bytea[],
   row_previous bigint[], row_flags smallint[], row_times timestamptz[], row_checksums bigint[],

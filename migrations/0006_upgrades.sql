@@ -6,7 +6,6 @@
 -- Needs: a binary of schema 2 or newer; of schema 6 once the upgrade is finished.
 -- Locks: exclusive ones on the journal and most other tables for a moment. It reads none of them.
 -- min-binary-schema: 2
--- optional
 
 -- Finishing the upgrade raises this migration's min_binary_schema, which older releases read when
 -- they connect. The triggers stop those that are connected already. Newer releases set

@@ -5,7 +5,6 @@
 -- Needs: a binary of schema 2 or newer.
 -- Locks: an exclusive one on halo_idempotency for a moment. It reads no table.
 -- min-binary-schema: 2
--- optional
 
 -- Responses are compressed under the lock, and pglz takes several times as long as LZ4. A row that
 -- fits a page stays out of the TOAST table.

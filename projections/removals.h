@@ -2,9 +2,6 @@
 //
 // Each function appends to `records` what exists in the view, which may be nothing, and notes every
 // fact that a concurrent write could add. It fails as the streams of the view do.
-//
-// Releases below schemas::kRecoveryLevel cannot fold the removal of reports, and would store a late
-// report or sighting of a removed device. So call these only at that feature level.
 
 #pragma once
 

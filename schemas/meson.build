@@ -35,11 +35,9 @@ embedded_schemas = custom_target('embedded_schemas.h',
   input: schema_binaries, output: 'embedded_schemas.h',
   command: [python, embed, '@OUTPUT@', 'schemas', '@INPUT@'])
 
-# A library of its own, so that tests/nemesis/next can link another level in its place.
-level_lib = static_library('own_level', files('own_level.cc'), include_directories: root_inc)
 schemas_lib = static_library('schemas',
   files('codec.cc', 'host_renewal.cc', 'json.cc', 'mask.cc', 'renewal.cc'),
-  schema_headers, embedded_schemas, link_with: level_lib,
+  schema_headers, embedded_schemas,
   include_directories: root_inc, dependencies: [pch_dep, engine_dep, flatbuffers_dep])
 schemas_dep = declare_dependency(link_with: schemas_lib, sources: schema_headers,
   include_directories: root_inc, dependencies: [engine_dep, flatbuffers_dep])

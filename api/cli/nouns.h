@@ -30,7 +30,6 @@ void AddSelfServiceCommands(Command& halo);
 void AddServiceTokenCommands(Command& halo);
 void AddStoreCommands(Command& halo);
 void AddToggleCommands(Command& halo);
-void AddUpgradeCommands(Command& halo);
 void AddUserCommands(Command& halo);
 
 // One file lends these to another.

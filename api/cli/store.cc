@@ -138,7 +138,6 @@ class LiveReplicaCheck {
   const engine::Replica self_{
       .name = "detach-" + engine::NewUuidV7(engine::SystemClock().Now(), engine::SystemRandom()),
       .at = {},
-      .feature_level = schemas::kFeatureLevel,
       .streams = {}};
   bool has_checked_ = false;
   std::vector<engine::Replica> first_;

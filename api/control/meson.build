@@ -1,7 +1,7 @@
 # The control plane. The kill switch and the audit are at its top.
 foreach folder : ['shared', 'policy', 'releases', 'fleet', 'people', 'tokens', 'scim', 'budgets',
                   'export', 'governance', 'controller', 'requests', 'service_tokens', 'console',
-                  'erasure', 'recovery', 'enforcement', 'upgrade', 'store', 'kinds', 'leases']
+                  'erasure', 'recovery', 'enforcement', 'store', 'kinds', 'leases']
   subdir(folder)
 endforeach
 top_sources = files('audit.cc', 'audit_monitor.cc', 'audit_page.cc',
@@ -13,7 +13,7 @@ control_units = {
   'control': [shared_sources, top_sources, policy_routes_sources, export_sources,
               governance_sources, controller_sources],
   'control_fleet': [releases_sources, fleet_sources, embedded_scripts, requests_sources,
-                    console_sources, upgrade_sources],
+                    console_sources],
   'control_people': [people_sources, tokens_sources, scim_sources, budgets_sources,
                      service_tokens_sources, store_routes_sources],
   'control_recovery': [erasure_sources, recovery_sources, enforcement_sources, kinds_sources,

@@ -42,7 +42,7 @@ Response WithContentHash(Response response, std::string hash);
 std::optional<std::string> TakeContentHash(Response& response);
 
 // An answer as it is kept: status, content type, headers, body. With a dictionary the body is
-// compressed, which release 0.4.0 cannot read.
+// compressed.
 std::string EncodeAnswer(const Response& response, std::string_view dictionary = {});
 // Fails with kDataLoss when the bytes are no answer, or need another dictionary.
 absl::StatusOr<Response> DecodeAnswer(std::string_view bytes, std::string_view dictionary = {});

@@ -9,15 +9,9 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
-#include "projections/lineage.h"
-#include "schemas/feature_level.h"
 
 namespace api {
 namespace {
-
-bool IsUpgradeFinishedIn(const engine::View& view) {
-  return projections::LineageIn(view).newest().finished_level >= schemas::kRenewalLevel;
-}
 
 class MutationCommand final : public engine::Command {
  public:
@@ -47,7 +41,6 @@ class MutationCommand final : public engine::Command {
 
   engine::Proposal Decide(const engine::DecideContext& context) override {
     decided_at_ = context.view.tx;
-    may_compress_ = key_ && GUARD("idempotency.finished", IsUpgradeFinishedIn(context.view));
     absl::StatusOr<Decision> decision = mutation_(call_, context);
     is_outdated_ =
         options_.prepare_again && !decision.ok() && decision.status() == PrepareAgainError();
@@ -66,7 +59,7 @@ class MutationCommand final : public engine::Command {
 
   std::string AnswerToKeep(const engine::CommandOutcome& outcome) override {
     return EncodeAnswer(WithContentHash(Tagged(decision_.response, outcome), content_hash_),
-                        may_compress_ ? dictionary_ : std::string_view());
+                        dictionary_);
   }
 
   void Finish(const engine::CommandOutcome& outcome) override {
@@ -158,7 +151,6 @@ class MutationCommand final : public engine::Command {
   Responder responder_;
   const MutationOptions options_;
   Decision decision_;
-  bool may_compress_ = false;
   bool is_outdated_ = false;
   engine::Tx decided_at_ = engine::Tx::kBeforeFirst;
 };

@@ -125,8 +125,4 @@ Store::Store(engine::Engine& engine, const StoreOptions& options)
       recent_(options.recent_bytes),
       identity_(std::make_shared<StoreIdentity>(options.keeping)) {}
 
-std::uint32_t Store::finished_level() const {
-  return projections::LineageIn(*runtime_->main().Last()).newest().finished_level;
-}
-
 }  // namespace api

@@ -11,7 +11,6 @@
 #include "api/dispatch/recent.h"
 #include "engine/runtime/runtime.h"
 #include "engine/store.h"
-#include "schemas/feature_level.h"
 
 namespace api {
 
@@ -21,8 +20,6 @@ using engine::Ticker;
 class StoreIdentity;
 
 struct StoreOptions : engine::RuntimeOptions {
-  StoreOptions() { heartbeat.feature_level = schemas::kFeatureLevel; }
-
   // What is folded anew for a look back; empty: nobody can look back.
   Past::MakeProjections past = {};
   // Of the newest records and what is made of them, kept for those who watch.
@@ -64,12 +61,6 @@ class Store {
   absl::Status ReplaceSnapshotsBefore(engine::Tx tx) {
     return snapshots() == nullptr ? absl::OkStatus() : snapshots()->ReplaceBefore(tx);
   }
-
-  // The newest record types that every replica which is alive can read; see
-  // schemas/feature_level.h.
-  std::uint32_t feature_level() const { return heartbeat().feature_level(); }
-  // No release below this level can use the store any more. It is 0 before a finished upgrade.
-  std::uint32_t finished_level() const;
 
  private:
   Store(engine::Engine& engine, const StoreOptions& options);

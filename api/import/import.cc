@@ -42,28 +42,16 @@ absl::Status VerifyCopy(const Checker& sent, engine::Loader& target) {
   return absl::OkStatus();
 }
 
-// Only a store that refuses older releases can have a lineage record alone in its transaction.
 absl::Status BeginLineage(Checker& sent, const engine::Loader& target) {
-  if (GUARD("import.begins-finished", target.required_level() == 0)) {
-    return absl::OkStatus();
-  }
   const engine::Timestamp now = target.started_at();
   const engine::Branch first{.store_id = engine::NewUuidV7(now, engine::SystemRandom()),
                              .id = engine::NewUuidV7(now, engine::SystemRandom()),
-                             .finished_level = target.required_level()};
+                             .finished_level = engine::kLineageLevel};
   JournalBuilder journal(sent, now, Next(sent.last_tx()));
   RETURN_IF_ERROR(journal.Add({.stream = schemas::kLineageStream,
                                .key = {},
                                .payload = projections::LineageFormat().encode(first)}));
   return journal.Flush();
-}
-
-absl::Status CopyRequiredLevel(const Checker& sent, engine::Loader& target) {
-  const auto lineage = sent.stream(schemas::kLineageStream).projection->Publish();
-  const std::uint32_t level = static_cast<const engine::Lineage&>(*lineage).newest().finished_level;
-  return GUARD("import.same-level", level == target.required_level())
-             ? absl::OkStatus()
-             : target.SetRequiredLevel(level);
 }
 
 }  // namespace
@@ -85,9 +73,8 @@ absl::StatusOr<Report> Import(const Source& source, engine::Loader* target) {
     }
   }
   if (target != nullptr) {
-    if (checker.last_tx() != engine::Tx::kBeforeFirst) {
-      RETURN_IF_ERROR(report.is_new_store ? BeginLineage(checker, *target)
-                                          : CopyRequiredLevel(checker, *target));
+    if (report.is_new_store && checker.last_tx() != engine::Tx::kBeforeFirst) {
+      RETURN_IF_ERROR(BeginLineage(checker, *target));
     }
     RETURN_IF_ERROR(At("verify", VerifyCopy(checker, *target)));
     RETURN_IF_ERROR(target->Commit());

@@ -34,8 +34,7 @@ struct Report {
 // of its own, the report lists the rows of each stream and table.
 using Source = std::function<absl::Status(engine::LoadSink& sink, engine::Timestamp now, Report&)>;
 
-// Without a target it only reads and checks the source. A copy of a journal refuses older releases
-// exactly if its lineage has a finished upgrade.
+// Without a target it only reads and checks the source.
 absl::StatusOr<Report> Import(const Source& source, engine::Loader* target);
 
 // Names from a source must not control the terminal.

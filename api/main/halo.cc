@@ -141,7 +141,7 @@ cli::Command Headings() {
                      cli::AddAgentCommands});
   add("Store", {cli::AddAuditCommands, cli::AddBackupCommand, cli::AddDoctorCommand,
                 cli::AddJournalCommands, cli::AddRecoverCommands, cli::AddReplayCommand,
-                cli::AddRestoreBackupCommand, cli::AddStoreCommands, cli::AddUpgradeCommands});
+                cli::AddRestoreBackupCommand, cli::AddStoreCommands});
   return all;
 }
 

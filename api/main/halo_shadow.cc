@@ -57,7 +57,7 @@ absl::StatusOr<std::unique_ptr<ShadowStore>> OpenStore(const Config& config) {
       engine::Log(engine::Severity::kInfo, "applied migration", {{"migration", name}});
     }
   }
-  ASSIGN_OR_RETURN(auto database, engine::postgres::OpenSqlPool(options, kPairsTable));
+  ASSIGN_OR_RETURN(auto database, engine::postgres::OpenSqlPool(options));
   return OpenPostgresStore(std::move(database), config.budget_scope, config.keys.id());
 }
 
@@ -91,7 +91,7 @@ absl::Status RunCommand(const Config& config) {
     ASSIGN_OR_RETURN(auto options, DatabaseOptions(config));
     options.connect_attempts = 1;
     engine::SetLogLevel(engine::Severity::kError);
-    ASSIGN_OR_RETURN(const auto database, engine::postgres::OpenSqlPool(options, kPairsTable));
+    ASSIGN_OR_RETURN(const auto database, engine::postgres::OpenSqlPool(options));
     return ExportPairs(*database, PrintPair);
   }
   return ServeJobs(config);

@@ -3,7 +3,7 @@ control_plane_parts = []
 foreach name : ['base', 'undo', 'control', 'fleet', 'policy', 'portal', 'releases', 'people',
                 'requests', 'tokens', 'self_service', 'console', 'scim', 'budgets', 'export',
                 'scim_protocol', 'service', 'governance', 'service_tokens', 'erasure', 'recovery',
-                'enforcement', 'engine', 'upgrade', 'store', 'kinds', 'leases']
+                'enforcement', 'engine', 'store', 'kinds', 'leases']
   control_plane_parts += files('control_plane' / name + '.yaml')
 endforeach
 control_plane_header = custom_target('control_plane_generated.h',

@@ -70,8 +70,8 @@ void ResourcesCapability::Install(Host& host) const {
   // The transport bounds the requests that wait here.
   auto& validators = host.Keep<Workers>(/*threads=*/8, SIZE_MAX);
   validators.AddReserve();
-  const ResourceApi api{host.store, host.kinds, host.authenticator.options().tenant, validators,
-                        &host.tenant_cap};
+  const ResourceApi api{host.store, host.kinds,       host.authenticator.options().tenant,
+                        validators, &host.tenant_cap, renews_reports};
   auto remove_old_routes = MayServeResources(host) ? AddKindRoutes(api, host.routes) : nullptr;
   InstallUndo(host, api);
   host.Keep<Settling>(host.store, host.kinds, *api.reconciliations, std::chrono::seconds(1),

@@ -17,6 +17,8 @@ struct ResourcesCapability {
   // The conditions of a scheduled cascade may take so many steps, which is one to two seconds.
   std::size_t max_cascade_steps = 10'000'000;
   std::uint64_t max_tenant_bytes = 0;  // With 0 there is no cap.
+  // Tests turn this off, to compare the answers with those from whole reports.
+  bool renews_reports = true;
 
   projections::TenantCap CapFor(const TenantOptions& tenants) const;
   std::vector<Flag> Flags();

@@ -173,6 +173,7 @@ Prepared PrepareReport(const ResourceApi& api, RouteScope scope, const Call& cal
     return RefuseByGrants(*call.request, is_verified.status());
   }
   report.is_verified = *is_verified;
+  report.may_renew = api.renews_reports;
   report.target = TargetOf(call, scope);
   report.if_match = IfMatch(*call.request);
   report.actor = call.caller.actor;

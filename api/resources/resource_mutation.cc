@@ -8,9 +8,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
-#include "projections/lineage.h"
 #include "projections/recovery.h"
-#include "schemas/feature_level.h"
 
 namespace api {
 namespace {
@@ -122,19 +120,8 @@ absl::StatusOr<RuleContext> RulesOf(const Kinds& kinds, std::string_view reason,
   ASSIGN_OR_RETURN(const auto* statuses, engine::ImageIn<StatusesImage>(context.view));
   RETURN_IF_ERROR(kinds.CheckCurrent(context));
   const auto* recovery = engine::ImageIn<projections::Recovery>(context.view).value_or(nullptr);
-  // The view of the commit decides, because a restore can make the upgrade unfinished again.
-  const std::uint32_t level = projections::LineageIn(context.view).newest().finished_level;
-  const bool may_renew = GUARD("renewal.finished", level >= schemas::kRenewalLevel);
-  return RuleContext{kinds.registry,
-                     *resources,
-                     *statuses,
-                     context.clock,
-                     context.footprint,
-                     reason,
-                     recovery,
-                     may_renew,
-                     level >= schemas::kKindsLevel,
-                     cap};
+  return RuleContext{kinds.registry,    *resources, *statuses, context.clock,
+                     context.footprint, reason,     recovery,  cap};
 }
 
 Decision DecisionOf(const ResourceApi& api, const Call& call, projections::Judgement judgement,

@@ -24,6 +24,7 @@ struct ResourceApi {
   const TenantOptions& tenants;
   Workers& validators;  // They run the rules of schemas.
   const projections::TenantCap* cap = nullptr;
+  bool renews_reports = true;
   // Shared, because a commit can end after the routes are gone.
   std::shared_ptr<Reconciliations> reconciliations = std::make_shared<Reconciliations>();
   std::shared_ptr<RemovedResources> removed = std::make_shared<RemovedResources>();

@@ -9,7 +9,6 @@
 #include "api/control/leases/capability.h"
 #include "api/control/requests/capability.h"
 #include "api/control/shared/parts.h"
-#include "api/control/upgrade/capability.h"
 #include "api/http/path_prefix.h"
 #include "api/openapi/capability.h"
 
@@ -49,7 +48,6 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
   const Sessions& sessions = people.Install(host, shared, policy);
   RETURN_IF_ERROR(InstallRequests(host, shared.portal, policy, shared.provisioning));
   InstallGovernance(host);
-  InstallUpgrade(host);
   get<TokensCapability>(settings).Install(host, shared, sessions);
   get<ServiceTokensCapability>(settings).Install(host, shared);
   InstallErasure(host, sessions, get<ExportCapability>(settings).signing_key);

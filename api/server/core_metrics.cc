@@ -16,8 +16,6 @@ void AddStore(const Host& host, Samples& samples) {
     samples.Gauge("halo_replica_versions", "Live replicas by version.", count,
                   {{"version", version}});
   }
-  samples.Gauge("halo_feature_level", "The newest record types that every replica can read.",
-                store.feature_level());
   samples.Counter("halo_stale_answers_total",
                   "Reads answered from an old view because the store was unreachable.",
                   host.routes.stale_answers());

@@ -17,7 +17,6 @@
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "projections/all.h"
-#include "schemas/own_level.h"
 
 namespace api {
 namespace {
@@ -106,7 +105,6 @@ absl::Status Server::Serve(engine::Engine& engine) {
   StoreOptions store;
   store.heartbeat.replica = NewReplicaName();
   store.heartbeat.version = OwnVersion();
-  store.heartbeat.feature_level = schemas::OwnFeatureLevel();
   // An urgent request passes a full transport, and its login may need a catch-up.
   store.max_queue = options_.transport.max_queue + 256;
   store.snapshots.dir = options_.snapshot_dir;

@@ -32,6 +32,8 @@ constexpr Entry kEntries[] = {
      "the store's history has changed, and the server is committing the lost denials again"},
     {Reason::kOtherStore, "other-store", "the store is not the one that this server knows"},
     {Reason::kBackfill, "backfill", "the older audit entries are still being verified"},
+    {Reason::kUnmigrated, "unmigrated",
+     "the database lacks a migration; run `halo-server migrate`"},
 };
 
 }  // namespace

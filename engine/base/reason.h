@@ -26,6 +26,7 @@ enum class Reason {
   kRecovering,        // The store has lost writes, and some of them have to be committed again.
   kOtherStore,        // The store is not the one that this process knows or expects.
   kBackfill,          // The older entries of the audit log have not been verified yet.
+  kUnmigrated,        // The database lacks a migration of this release.
 };
 
 // `status` with the reason on it. REQUIRES: it is not ok.

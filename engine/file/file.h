@@ -40,8 +40,8 @@ struct Options {
 };
 
 // Opens the directory for reading and writing and holds its lock until the engine is destroyed.
-// Converts a directory of format 1 first. Reads only the ends of the streams: damage before them
-// is found when those rows are read, which fails with kDataLoss.
+// Converts a directory of an older format first. Reads only the ends of the streams: damage before
+// them is found when those rows are read, which fails with kDataLoss.
 //
 // Fails with
 //   kDataLoss            damage; the message names the file and the place; nothing was changed

@@ -1,11 +1,11 @@
 #include "engine/sqlite/open.h"
 
 #include <algorithm>
-#include <atomic>
 #include <cstdlib>
 
 #include <sys/statvfs.h>
 
+#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
@@ -32,7 +32,6 @@ struct OpenFiles {
   std::unique_ptr<sqlite::DiskVfs> vfs = {};
   Fd mark = {};
   std::uint64_t lost_streams = 0;
-  std::uint32_t required_level = 0;
 };
 
 class FileEngine final : public Engine {
@@ -54,16 +53,13 @@ class FileEngine final : public Engine {
   Budgets* budgets() override { return budgets_.get(); }
   std::uint64_t history_changes_at_open() const override { return files_.lost_streams; }
   std::string backend() const override { return "file"; }
-  std::uint32_t required_level() const override { return required_level_; }
 
   // This process has the directory's lock, so no older release is running on it.
-  absl::Status RequireLevel(std::uint32_t level, Deadline deadline) override {
-    if (level <= required_level_) {
-      return absl::OkStatus();
-    }
-    return database_.Write(
-        [level](sqlite::Connection& writer) { return sqlite::WriteRequiredLevel(writer, level); },
-        deadline, [this, level] { required_level_ = level; });
+  absl::Status RaiseBarrier(Deadline deadline) override {
+    const auto raise = [](sqlite::Connection& writer) {
+      return sqlite::RaiseFormat(writer, sqlite::kBarrierFormat);
+    };
+    return database_.Write(raise, deadline);
   }
 
   absl::StatusOr<std::uint64_t> ClearFreeSpace(std::uint64_t done, Deadline deadline) override {
@@ -97,7 +93,6 @@ class FileEngine final : public Engine {
   }
 
   const OpenFiles files_;
-  std::atomic<std::uint32_t> required_level_ = files_.required_level;
   sqlite::Database database_;
   sqlite::StateRows rows_;
   memory::RowKeyValue key_value_{rows_};
@@ -130,7 +125,9 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(const Catalogue& catalogue, Options
   }
   RETURN_IF_ERROR(writer->Run("begin immediate"));
   ASSIGN_OR_RETURN(Catalogue merged, sqlite::MergeCatalogue(*writer, catalogue));
-  ASSIGN_OR_RETURN(files.required_level, sqlite::ReadRequiredLevel(*writer));
+  if (!GUARD("sqlite.raises-format", false)) {
+    RETURN_IF_ERROR(sqlite::RaiseFormat(*writer, sqlite::kCurrentFormat));
+  }
   RETURN_IF_ERROR(writer->Run("commit"));
   ASSIGN_OR_RETURN(files.mark, sqlite::OpenMark(files.directory, merged.size()));
   auto engine =
@@ -154,9 +151,7 @@ absl::StatusOr<std::unique_ptr<Engine>> OpenReadOnlyWith(const Catalogue& stream
       catalogue.insert(place, spec);
     }
   }
-  OpenFiles files{std::move(directory)};
-  ASSIGN_OR_RETURN(files.required_level, sqlite::ReadRequiredLevel(*snapshot));
-  auto engine = std::make_unique<FileEngine>(std::move(files), std::move(snapshot),
+  auto engine = std::make_unique<FileEngine>(OpenFiles{std::move(directory)}, std::move(snapshot),
                                              std::move(catalogue), Options());
   RETURN_IF_ERROR(engine->journal().Refresh(Deadline::Infinite()));
   return engine;

@@ -11,7 +11,6 @@
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/compaction_check.h"
-#include "engine/lineage.h"
 #include "engine/local_presence.h"
 #include "engine/memory/budgets.h"
 #include "engine/memory/key_value.h"
@@ -42,11 +41,6 @@ class MemoryJournal final : public Engine, public Journal {
   Presence& presence() override { return presence_; }
   Budgets* budgets() override { return budgets_.get(); }
   absl::Status CheckReady(Deadline) override { return absl::OkStatus(); }
-  // No other program can reach this store.
-  std::uint32_t required_level() const override { return kLineageLevel; }
-  absl::Status RequireLevel(std::uint32_t /*level*/, Deadline /*deadline*/) override {
-    return absl::OkStatus();
-  }
   std::string backend() const override { return "memory"; }
 
   const Catalogue& catalogue() const override { return catalogue_; }

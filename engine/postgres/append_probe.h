@@ -1,5 +1,6 @@
 // AppendProbe looks whether an append would get through, without making one: whether our role may
-// insert, whether the table is open for it, and whether the journal's lock comes free at all.
+// insert and call the routines, whether the table is open for it, and whether the journal's lock
+// comes free at all.
 //
 // The lock is nearly always held by somebody, for a moment. It is stuck when one and the same
 // transaction has it for long; who waits for it, and for how long, says nothing.

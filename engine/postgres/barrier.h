@@ -1,28 +1,21 @@
-// The version barrier keeps older releases out of a store whose upgrade is finished
+// The version barrier keeps earlier releases out of a program's store
 // (docs/reference/tables.md#the-version-barrier).
 //
 // One thread, on a connection. Calls block at most until the deadline.
 
 #pragma once
 
-#include <cstdint>
-
-#include <absl/status/statusor.h>
+#include <absl/status/status.h>
 
 #include "engine/postgres/incarnation.h"
 
 namespace engine::inline halo::postgres {
 
-// The statements of this file need our schema in the search path.
-// Returns the statement that raises the barrier, or lifts it for a level below kLineageLevel.
-Statement SetBarrierSql(std::uint32_t level);
+// The row of this migration holds the barrier, in its min_binary_schema.
+inline constexpr int kBarrierSchema = 8;
 
-// Fails with kFailedPrecondition and the remedy unless `found`, the result of CanSetBarrierSql,
-// allows the role to require `level`.
-Statement CanSetBarrierSql();
-absl::Status CheckCanSetBarrier(const Result& found, std::uint32_t level);
-
-// Does what Engine::RequireLevel says. For level 0 it only checks that it could.
-absl::Status RequireLevelOn(const Source& source, std::uint32_t level);
+// Raises the barrier, unless `applied`, the result of Statements::applied, shows it raised. Fails
+// as a write does.
+absl::Status RaiseBarrierOn(const Source& source, const Result& applied);
 
 }  // namespace engine::inline halo::postgres

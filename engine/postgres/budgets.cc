@@ -2,12 +2,10 @@
 
 #include "engine/postgres/budgets.h"
 
-#include <atomic>
 #include <set>
 
 #include <absl/strings/str_format.h>
 
-#include "engine/base/cures.h"
 #include "engine/base/guard.h"
 #include "engine/base/reason.h"
 #include "engine/base/sha256.h"
@@ -19,7 +17,6 @@
 namespace engine::inline halo::postgres {
 namespace {
 
-const Statement kHasBudgetsSql{"", "select to_regclass('halo_budget_buckets') is not null"};
 const Statement kBudgetClockSql{"", "select statement_timestamp()"};
 
 // This locks the batch's id, then the buckets in the given order, and waits for no reservation, so
@@ -248,36 +245,21 @@ class PostgresBudgets final : public Budgets {
   }
 
  private:
-  // Also shortens `deadline` to the request timeout. Asking for the tables first keeps an
-  // unmigrated database from counting errors and losing connections.
+  // Also shortens `deadline` to the request timeout.
   absl::StatusOr<Pool::Lease> Acquire(Deadline& deadline, Lane lane = Lane::kShared) {
     deadline = deadline.EarlierOf(Deadline::After(timeout_));
-    ASSIGN_OR_RETURN(Pool::Lease lease, pool_.Acquire(lane, deadline));
-    if (!GUARD("postgres.budget-tables", has_tables_)) {
-      ASSIGN_OR_RETURN(const Result row,
-                       AskOn(*lease, statements_, {kHasBudgetsSql, {}}, deadline));
-      if (!row.Bool(0, 0)) {
-        return absl::FailedPreconditionError(absl::StrFormat(
-            "the database has no tables for budgets; run %s", CuresOfProgram().migrate));
-      }
-      has_tables_ = true;
-    }
-    return lease;
+    return pool_.Acquire(lane, deadline);
   }
 
-  // After a failure these two look for the tables again, which a restore may have removed.
   absl::StatusOr<Result> Ask(const Step& step, Deadline deadline) {
     ASSIGN_OR_RETURN(const Pool::Lease lease, Acquire(deadline));
-    auto result = AskPresent({*lease, statements_, lives_, deadline}, step);
-    has_tables_ = result.ok();
-    return result;
+    return AskPresent({*lease, statements_, lives_, deadline}, step);
   }
 
   absl::StatusOr<std::vector<Result>> Write(std::vector<Step> steps, Deadline deadline) {
     ASSIGN_OR_RETURN(const Pool::Lease lease, Acquire(deadline, Lane::kWrite));
     auto results =
         WritePresent({*lease, statements_, lives_, deadline}, std::move(steps), timeout_);
-    has_tables_ = results.ok();
     if (ReasonOf(results.status()) == Reason::kLockBusy) {
       lease->CountTimeout();
     }
@@ -288,7 +270,6 @@ class PostgresBudgets final : public Budgets {
   Pool& pool_;
   Lives& lives_;
   const Duration timeout_;
-  std::atomic<bool> has_tables_ = false;
 };
 
 }  // namespace

@@ -6,7 +6,6 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/postgres/backlog.h"
 #include "engine/postgres/incarnation.h"
 #include "engine/postgres/journal.h"
 #include "engine/postgres/routines.h"
@@ -22,16 +21,8 @@ StreamId FirstStreamOf(const Cursors& after) {
   return after.empty() ? StreamId::kInvalid : after.front().stream;
 }
 
-bool UsesFunction(const Connection& connection) {
-  return connection.pooled() || !connection.has_newer_routines();
-}
-
-const Statement& CatchUpFor(const Connection& connection, const Statements& statements) {
-  return UsesFunction(connection) ? statements.catch_up_by_routine : statements.catch_up;
-}
-
 std::int64_t SessionOf(const Connection& connection) {
-  return GUARD("postgres.quiet-connection", UsesFunction(connection)) ? 0 : connection.mark();
+  return GUARD("postgres.quiet-connection", connection.pooled()) ? 0 : connection.mark();
 }
 
 // The function's snapshot is "PID SNAPSHOT", and a list has a semicolon between two of them.
@@ -45,7 +36,7 @@ std::string WithSnapshot(const std::string& list, const std::string& added) {
 
 void AddQuiet(const Connection& connection, Timestamp server_start, std::string snapshots,
               Params& params) {
-  (UsesFunction(connection) ? params.Time(server_start) : params).Text(std::move(snapshots));
+  (connection.pooled() ? params.Time(server_start) : params).Text(std::move(snapshots));
 }
 
 News Declined(News news) {
@@ -88,11 +79,10 @@ class CatchUps::Pending final : public PendingNews {
   }
 
   absl::Status Send() {
-    if (IsCall()) {
+    if (may_decline_) {
       return lease_->Start(owner_.CallOn(*lease_, after_, Deadline::After(kPendingLockTime)));
     }
-    const std::int64_t rows = may_decline_ ? kBacklogRows : kNewsRowLimit;
-    return lease_->Start({owner_.statements_.news, NewsParams(after_, rows, kNewsPageBytes)});
+    return lease_->Start({owner_.statements_.news, AllNewsParams(after_)});
   }
   int descriptor() const override { return lease_->descriptor(); }
 
@@ -106,18 +96,12 @@ class CatchUps::Pending final : public PendingNews {
   }
 
  private:
-  bool IsCall() const { return may_decline_ && lease_->has_routines(); }
-
   absl::StatusOr<News> Take(const Result& result) {
-    absl::StatusOr<News> news = IsCall() ? owner_.TakeCall(*lease_, after_, result, sent_)
-                                         : owner_.TakePage(after_, result, sent_);
+    absl::StatusOr<News> news = may_decline_ ? owner_.TakeCall(*lease_, after_, result, sent_)
+                                             : owner_.TakePage(after_, result, sent_);
     // Admitting another server behind the pooler would block. The caller's next read does that.
     if (news.ok() && lease_->pooled() && !owner_.lives_.Judge(news->origin).ok()) {
       return Declined(*std::move(news));
-    }
-    if (news.ok() && may_decline_ && !IsCall() &&
-        GUARD_AGAINST("postgres.cut-page", result.rows() >= kBacklogRows)) {
-      news = Declined(*std::move(news));
     }
     return Judged(std::move(news),
                   {*lease_, owner_.statements_, owner_.lives_, Deadline::After(Duration::zero())});
@@ -135,13 +119,11 @@ absl::StatusOr<News> CatchUps::Read(const Cursors& after, Deadline deadline) {
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kFlight, deadline));
   const Source source{*lease, statements_, lives_, deadline};
   const Duration sent = SystemClock().SinceBoot();
-  if (lease->has_routines()) {
-    const RunOutcome outcome = lease->Run({CallOn(*lease, after, deadline)}, deadline);
-    RETURN_IF_ERROR(outcome.status);
-    ASSIGN_OR_RETURN(News news, Judged(TakeCall(*lease, after, outcome.results[0], sent), source));
-    if (news.complete) {
-      return news;
-    }
+  const RunOutcome outcome = lease->Run({CallOn(*lease, after, deadline)}, deadline);
+  RETURN_IF_ERROR(outcome.status);
+  ASSIGN_OR_RETURN(News news, Judged(TakeCall(*lease, after, outcome.results[0], sent), source));
+  if (news.complete) {
+    return news;
   }
   ASSIGN_OR_RETURN(const Result page,
                    AskOn(*lease, statements_, {statements_.news, AllNewsParams(after)}, deadline));
@@ -151,7 +133,7 @@ absl::StatusOr<News> CatchUps::Read(const Cursors& after, Deadline deadline) {
 std::unique_ptr<PendingNews> CatchUps::Ask(const Cursors& after, bool may_decline) {
   std::optional<Pool::Lease> lease = pool_.TryAcquire(Lane::kFlight);
   // Behind a pooler `news` needs a transaction with our settings.
-  if (!lease || ((*lease)->pooled() && !(may_decline && (*lease)->has_routines()))) {
+  if (!lease || ((*lease)->pooled() && !may_decline)) {
     return nullptr;
   }
   auto pending = std::make_unique<Pending>(*this, after, *std::move(lease), may_decline);
@@ -179,7 +161,7 @@ Step CatchUps::CallOn(const Connection& connection, const Cursors& after, Deadli
     }
   }
   if (!connection.pooled()) {
-    return {CatchUpFor(connection, statements_), std::move(params)};
+    return {statements_.catch_up, std::move(params)};
   }
   AddRoutineSettings(connection, statements_, LimitsFor(deadline).lock_ms, params);
   return {statements_.catch_up_with_settings, std::move(params)};
@@ -204,8 +186,7 @@ absl::StatusOr<News> CatchUps::TakeCall(const Connection& connection, const Curs
   }
   MutexLock lock(mutex_);
   Quiet& known = quiet_[FirstStreamOf(after)];
-  // The function of an older schema takes no list.
-  if (connection.pooled() && connection.has_newer_routines() && known.session == quiet.session &&
+  if (connection.pooled() && known.session == quiet.session &&
       known.server_start == quiet.server_start && known.after == quiet.after) {
     quiet.snapshots = WithSnapshot(known.snapshots, quiet.snapshots);
   }
@@ -226,7 +207,8 @@ Step CatchUpInTransaction(const Connection& connection, const Statements& statem
   Params params = CursorParams(after);
   params.Int32(Signed(StreamId::kInvalid));
   AddQuiet(connection, {}, "", params);
-  return {CatchUpFor(connection, statements), std::move(params)};
+  return {connection.pooled() ? statements.catch_up_by_routine : statements.catch_up,
+          std::move(params)};
 }
 
 absl::StatusOr<News> CaughtUpOf(const Cursors& after, const Result& result,

@@ -9,7 +9,6 @@
 #include <poll.h>
 
 #include "engine/base/clock.h"
-#include "engine/base/cures.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/random.h"
@@ -339,12 +338,6 @@ void Connection::Take(const Statement& statement, absl::StatusOr<Result> result,
       outcome.sqlstate = result->sqlstate();
     }
     outcome.status = Fail(*result);
-    if (statement.calls_routine && ReasonOf(outcome.status) == Reason::kForbidden) {
-      Log(Severity::kWarning, "the database refused a routine; reads and writes may be slower now",
-          {{"error", outcome.status.ToString()},
-           {"cure", absl::StrFormat("run %s as the owner of the tables", CuresOfProgram().grant)}});
-      Close();  // The next connection finds out whether it may still call them.
-    }
     outcome.failed_cleanly = !closed_;
     NoteFailure(statement, FailureOf(result->sqlstate()));
   } else {

@@ -39,7 +39,6 @@ struct Statement {
   // Some servers lack or forbid what it uses. Their refusal is kUnimplemented, does not count as an
   // error and keeps the connection open.
   bool is_optional = false;
-  bool calls_routine = false;
 };
 
 struct Step {
@@ -50,13 +49,6 @@ struct Step {
 // Each writing transaction takes a shared advisory lock on its connection's mark, by which the
 // watchdog finds it on the server. The high half of a mark is this number, "halo" in ASCII.
 inline constexpr std::int64_t kMarkClass = 1751215215;
-
-// What the applied migrations say about heartbeats and older releases.
-struct SchemaState {
-  bool has_beats = false;            // The table halo_beats exists.
-  std::uint32_t required_level = 0;  // See Engine::required_level.
-  friend bool operator==(const SchemaState&, const SchemaState&) = default;
-};
 
 // How a pipeline went.
 struct RunOutcome {
@@ -150,15 +142,6 @@ class Connection {
   std::optional<bool> has_timeline() const { return has_timeline_; }
   void set_has_timeline(bool has) { has_timeline_ = has; }
   Duration connected_at() const { return connected_at_; }
-  // Whether it may call the routines (routines.h).
-  bool has_routines() const { return has_routines_; }
-  void set_has_routines(bool has) { has_routines_ = has; }
-  // Schemas 5 and 6 have the routines, but not halo_lock and halo_is_page.
-  bool has_newer_routines() const { return has_newer_routines_; }
-  void set_has_newer_routines(bool has) { has_newer_routines_ = has; }
-  // As of the connect, or of the last heartbeat on this connection.
-  SchemaState schema() const { return schema_; }
-  void set_schema(SchemaState schema) { schema_ = schema; }
 
  private:
   Connection(PGconn* raw, const ServerParams& server, std::shared_ptr<Stats> stats);
@@ -197,9 +180,6 @@ class Connection {
   bool pooled_ = true;
   bool must_be_synchronous_ = false;
   std::optional<bool> has_timeline_;
-  bool has_routines_ = false;
-  bool has_newer_routines_ = false;
-  SchemaState schema_;
   bool has_logged_warning_ = false;
   std::map<std::string, SqlKind, std::less<>> prepared_;  // By name.
   bool ended_ = false;  // The server said goodbye while nobody asked.

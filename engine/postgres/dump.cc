@@ -22,7 +22,6 @@ absl::StatusOr<std::string> SchemaToDump(Connection& connection) {
     ASSIGN_OR_RETURN(schema, FindSchema(connection, work));
     ASSIGN_OR_RETURN(const auto applied,
                      schema ? ReadApplied(work, *schema) : std::vector<AppliedMigration>());
-    connection.set_schema(SchemaStateOf(applied));
     return applied.size() <= EmbeddedMigrations().size()
                ? CheckApplied(EmbeddedMigrations(), applied)
                : absl::FailedPreconditionError(
@@ -41,14 +40,6 @@ absl::Status CheckStreamsAreKnown(LongTransaction& transaction, const Catalogue&
     }
   }
   return absl::OkStatus();
-}
-
-// Optional migrations may be pending.
-absl::StatusOr<bool> TableExists(LongTransaction& transaction, const std::string& name) {
-  ASSIGN_OR_RETURN(const Result found,
-                   transaction.Run({"", "select pg_catalog.to_regclass($1::text) is not null"},
-                                   Params().Text(name)));
-  return found.Bool(0, 0);
 }
 
 SideRow SideRowAt(const Result& page, int row, const SideTable& table) {
@@ -89,11 +80,9 @@ absl::Status DumpSideTable(LongTransaction& transaction, const SideTable& table,
 
 absl::StatusOr<DumpRemarks> ReadRemarks(LongTransaction& transaction, const Statements& statements,
                                         const char* skipped_table) {
-  ASSIGN_OR_RETURN(const bool exists, TableExists(transaction, skipped_table));
-  const std::string sql = absl::StrFormat(
-      "select count(*), %s from (%s) r",
-      exists ? absl::StrFormat("(select count(*) from %s)", skipped_table) : "0::int8",
-      RecentReplicasSql(statements.quoted_schema, transaction.connection().schema(), 3));
+  const std::string sql =
+      absl::StrFormat("select count(*), (select count(*) from %s) from (%s) r", skipped_table,
+                      RecentReplicasSql(statements.quoted_schema, 3));
   ASSIGN_OR_RETURN(const Result counts, transaction.Run({"", sql}));
   return DumpRemarks{counts.Int64(0, 0), counts.Int64(0, 1)};
 }
@@ -109,10 +98,7 @@ absl::StatusOr<DumpRemarks> DumpDatabase(const Catalogue& known, const Options& 
   std::vector<Statement> locks = {statements.scan_lock};
   for (const SideTable& table : SideTables()) {
     const std::string name = statements.quoted_schema + "." + table.name;
-    ASSIGN_OR_RETURN(const bool exists, TableExists(transaction, name));
-    if (exists) {
-      locks.push_back({"", "lock table " + name + " in access share mode"});
-    }
+    locks.push_back({"", "lock table " + name + " in access share mode"});
   }
   RETURN_IF_ERROR(transaction.Begin(statements.scan_begin, locks));
   RETURN_IF_ERROR(transaction
@@ -124,8 +110,7 @@ absl::StatusOr<DumpRemarks> DumpDatabase(const Catalogue& known, const Options& 
   RETURN_IF_ERROR(CheckStreamsAreKnown(transaction, known));
   RETURN_IF_ERROR(transaction.ReadJournal(statements, known, sink));
   for (const SideTable& table : SideTables()) {
-    ASSIGN_OR_RETURN(const bool exists, TableExists(transaction, table.name));
-    RETURN_IF_ERROR(exists ? DumpSideTable(transaction, table, sink) : absl::OkStatus());
+    RETURN_IF_ERROR(DumpSideTable(transaction, table, sink));
   }
   return ReadRemarks(transaction, statements, skipped_table);
 }

@@ -81,7 +81,7 @@ absl::Status InspectSchema(const Connection& connection, pqxx::nontransaction& w
   }
   for (const char* routine : kRoutines) {
     if (!Exec(work, kForbiddenRoutineSql, *schema, routine).empty()) {
-      found.forbidden_routines.emplace_back(routine);
+      found.missing_rights.push_back(std::string("execute on ") + routine);
     }
   }
   if (!found.row_security.empty()) {
@@ -90,18 +90,14 @@ absl::Status InspectSchema(const Connection& connection, pqxx::nontransaction& w
   ASSIGN_OR_RETURN(const std::vector<AppliedMigration> applied, ReadApplied(work, *schema));
   found.outside_search_path = FindOutsideSearchPath(connection, work, *schema);
   RETURN_IF_ERROR(CheckApplied(EmbeddedMigrations(), applied));
-  for (std::size_t i = applied.size(); i < EmbeddedMigrations().size(); ++i) {
-    found.pending_migrations.push_back(EmbeddedMigrations()[i].name);
-  }
   const std::string in = work.quote_name(*schema);
   found.can_edit_journal = Exec(work, "select pg_catalog.has_table_privilege($1::text, 'update')",
                                 in + ".halo_journal")[0][0]
                                .as<bool>();
-  const SchemaState state = SchemaStateOf(applied);
-  if (found.missing_rights.empty() && !work.exec(RecentReplicasSql(in, state, 10)).empty()) {
+  if (found.missing_rights.empty() && !work.exec(RecentReplicasSql(in, 10)).empty()) {
     // A stopped replica's row stays for a while. A live one writes one twice a second.
     Pause(std::chrono::seconds(2));
-    for (const auto& row : work.exec(RecentReplicasSql(in, state, 2))) {
+    for (const auto& row : work.exec(RecentReplicasSql(in, 2))) {
       found.replicas.push_back(row[0].as<std::string>());
     }
   }

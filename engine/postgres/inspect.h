@@ -43,9 +43,7 @@ struct Inspection {
   std::vector<Concern> row_security;  // With one of these, the schema is not looked at.
 
   // The rest is known only if the schema fits.
-  std::vector<std::string> pending_migrations;
-  std::vector<std::string> missing_rights;      // For example `insert on halo_journal`.
-  std::vector<std::string> forbidden_routines;  // They exist, and the role may not execute them.
+  std::vector<std::string> missing_rights;  // For example `insert on halo_journal`.
   bool can_edit_journal = false;
   std::vector<std::string> replicas;  // They sent a heartbeat in the last ten seconds.
 };

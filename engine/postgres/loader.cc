@@ -4,7 +4,6 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/postgres/barrier.h"
 #include "engine/postgres/exposure.h"
 #include "engine/postgres/long_transaction.h"
 #include "engine/postgres/nested_limits.h"
@@ -13,9 +12,6 @@
 
 namespace engine::inline halo::postgres {
 namespace {
-
-// It adds the last of the side tables. A load needs no later migration.
-constexpr std::size_t kSideTablesMigration = 3;
 
 // The order is that of SideTable::Type.
 constexpr std::pair<const char*, std::uint32_t> kSideTypes[] = {
@@ -61,26 +57,15 @@ class PostgresLoader final : public Loader {
     for (const SideTable& table : SideTables()) {
       RETURN_IF_ERROR(table.is_transient ? absl::OkStatus() : CheckEmpty(table.name));
     }
-    RETURN_IF_ERROR(
-        transaction_.connection().WithPqxx([this](pqxx::nontransaction& work) -> absl::Status {
-          ASSIGN_OR_RETURN(const auto applied, ReadApplied(work, statements_.schema));
-          required_level_ = SchemaStateOf(applied).required_level;
-          return InsertCatalogue(work, statements_.schema, catalogue_);
-        }));
+    RETURN_IF_ERROR(transaction_.connection().WithPqxx([this](pqxx::nontransaction& work) {
+      return InsertCatalogue(work, statements_.schema, catalogue_);
+    }));
     ASSIGN_OR_RETURN(const AllTails ends, transaction_.ReadTails(statements_, catalogue_));
     started_at_ = ends.clock;
     return absl::OkStatus();
   }
 
   Timestamp started_at() const override { return started_at_; }
-
-  std::uint32_t required_level() const override { return required_level_; }
-
-  absl::Status SetRequiredLevel(std::uint32_t level) override {
-    ASSIGN_OR_RETURN(const Result found, Run(CanSetBarrierSql()));
-    RETURN_IF_ERROR(CheckCanSetBarrier(found, level));
-    return Run(SetBarrierSql(level)).status();
-  }
 
   absl::Status SetFloor(StreamId stream, const Floor& floor) override {
     Params params;
@@ -137,7 +122,6 @@ class PostgresLoader final : public Loader {
   const Statements statements_;
   const Catalogue catalogue_;
   Timestamp started_at_;
-  std::uint32_t required_level_ = 0;
 };
 
 }  // namespace
@@ -153,7 +137,7 @@ absl::StatusOr<std::unique_ptr<Loader>> BeginLoad(const Catalogue& catalogue, Op
     ASSIGN_OR_RETURN(schema, FindSchema(*connection, work));
     ASSIGN_OR_RETURN(const auto applied,
                      schema ? ReadApplied(work, *schema) : std::vector<AppliedMigration>());
-    return applied.size() >= kSideTablesMigration
+    return applied.size() >= EmbeddedMigrations().size()
                ? CheckApplied(EmbeddedMigrations(), applied)
                : absl::NotFoundError(
                      "the database has pending migrations; run `halo-server migrate` or add "

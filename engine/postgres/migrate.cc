@@ -18,7 +18,6 @@
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/lineage.h"
 #include "engine/postgres/address.h"
 #include "engine/postgres/barrier.h"
 #include "engine/postgres/exposure.h"
@@ -122,8 +121,8 @@ absl::Status Apply(pqxx::transaction_base& work, const Migration& migration) {
   }
 }
 
-// Migration 6 stops appends, and then it and migration 7 wait for tables that a writer has read.
-// That writer would wait for them in turn. Waiting for the journal's lock holds nobody up.
+// Migrations 6 to 8 stop appends, and then wait for tables that a writer has read. That writer
+// would wait for them in turn. Waiting for the journal's lock holds nobody up.
 void WaitForWriters(pqxx::transaction_base& work) {
   const auto timeout = work.exec("show lock_timeout")[0][0].as<std::string>();
   SetLocal(work, "lock_timeout", "2s");
@@ -160,10 +159,6 @@ absl::Status ApplyPending(pqxx::transaction_base& work, const std::string& schem
                         work.quote_name(schema), migration.version, work.quote(migration.name),
                         migration.min_binary_schema));
     names.push_back(migration.name);
-  }
-  // No older release has served a new database, so nobody needs a way back.
-  if (GUARD("postgres.only-new-is-finished", applied.empty())) {
-    work.exec(SetBarrierSql(kLineageLevel).sql);
   }
   ASSIGN_OR_RETURN(applied, ReadApplied(work, schema));
   return CheckApplied(migrations, applied);

@@ -28,7 +28,7 @@ struct MigrationLimits {
 // long reader or writer keeps is tried again and again, with pauses, and so is a database that
 // went away. Works through a pooler. Returns the names of what it applied, none when there was
 // nothing. A process that ends midway leaves nothing behind. It reports what it applied only once
-// the synchronous standbys have that. A new database begins with the version barrier raised.
+// the synchronous standbys have that.
 //
 // A role in `grant_to` gets what a serving process needs: to read and append, no DDL. Tables are
 // made in the first schema of the search path, unless they are elsewhere already. It logs a warning

@@ -153,10 +153,11 @@ std::string WithGuards(std::string sql) {
   take_out(GUARD("postgres.quiet-snapshot", false),
            "is_quiet := ", "is_quiet := quiet_snapshot <> '' or ");
   take_out(GUARD("postgres.quiet-session", false), "pg_backend_pid(), ' ', ", "");
-  take_out(GUARD("postgres.barrier", false), "if is_finished then", "if false then");
+  take_out(GUARD("postgres.barrier", false), "if is_refused then", "if false then");
+  take_out(GUARD("postgres.refuses-oldest", false), "= 6 where version = 6;", "= 2 where false;");
   take_out(GUARD("postgres.rights-passed-on", false), "= 'INSERT'", "is null");
-  take_out(GUARD("postgres.catch-up-locks", false), "replace function halo_catch_up(",
-           "replace function halo_unused(");
+  take_out(GUARD("postgres.catch-up-locks", false) && sql.find("is_quiet") != sql.npos,
+           "replace function halo_catch_up(", "replace function halo_unused(");
   take_out(GUARD("postgres.catch-up-files", false), "if 2 > (", "if 0 > (");
   take_out(GUARD("postgres.lock-routine", false),
            "pg_advisory_xact_lock(locked_journal::integer, 0)", "0");
@@ -178,8 +179,7 @@ absl::StatusOr<Migration> ParseMigration(const MigrationSource& source, int vers
   ASSIGN_OR_RETURN(const int min_binary_schema, MinBinarySchema(source, version));
   RETURN_IF_ERROR(CheckStatements(source));
   return Migration{version, std::string(name), min_binary_schema,
-                   WithGuards(std::string(source.text)),
-                   source.text.find("\n-- optional\n") != std::string_view::npos};
+                   WithGuards(std::string(source.text))};
 }
 
 }  // namespace

@@ -24,8 +24,6 @@ struct Migration {
   std::string name;
   int min_binary_schema = 0;  // The least schema a binary must know to work with it applied.
   std::string sql;
-  // The file has the line `-- optional`: a server starts without it, and only lacks a feature.
-  bool is_optional = false;
 };
 
 // Fails with kInvalidArgument, naming the file, when

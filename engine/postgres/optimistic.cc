@@ -193,7 +193,7 @@ std::unique_ptr<OptimisticTransaction> BeginOptimisticOn(Pool& pool, const Write
     return nullptr;
   }
   std::optional<Pool::Lease> lease = pool.TryAcquire(Lane::kCommit);
-  if (!lease || !(*lease)->has_routines()) {
+  if (!lease) {
     return nullptr;
   }
   return std::make_unique<PostgresOptimisticTransaction>(context, *std::move(lease),

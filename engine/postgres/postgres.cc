@@ -12,7 +12,6 @@
 #include "engine/base/status_message.h"
 #include "engine/postgres/address.h"
 #include "engine/postgres/append_probe.h"
-#include "engine/postgres/barrier.h"
 #include "engine/postgres/budgets.h"
 #include "engine/postgres/catalogue.h"
 #include "engine/postgres/exposure.h"
@@ -25,7 +24,6 @@
 #include "engine/postgres/notifier.h"
 #include "engine/postgres/pool.h"
 #include "engine/postgres/presence.h"
-#include "engine/postgres/routines.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/session.h"
@@ -50,14 +48,12 @@ class PostgresEngine final : public Engine {
  public:
   // Leases go by `direct`, and so does the listener if there is one.
   PostgresEngine(Catalogue catalogue, const Options& options, Connector connector, Connector direct,
-                 const std::string& schema, std::uint32_t required_level, bool listens,
-                 std::shared_ptr<Shutdown> shutdown)
+                 const std::string& schema, bool listens, std::shared_ptr<Shutdown> shutdown)
       : catalogue_(catalogue),
         shutdown_(std::move(shutdown)),
         stats_(options.stats),
         listens_(listens),
         request_timeout_(options.request_timeout),
-        required_level_(required_level),
         connector_(std::move(connector)),
         direct_(std::move(direct)),
         statements_(schema),
@@ -73,7 +69,7 @@ class PostgresEngine final : public Engine {
                  options.request_timeout, kLifetimeInPauses * options.streak_pause),
         key_value_(statements_, pool_, lives_, options.request_timeout),
         leases_(statements_, pool_, lives_),
-        presence_(statements_, pool_, lives_, journal_.guesser(), required_level_),
+        presence_(statements_, pool_, lives_, journal_.guesser()),
         budgets_(MakeBudgets(statements_, pool_, lives_, options.request_timeout)) {}
 
   Journal& journal() override { return journal_; }
@@ -109,16 +105,8 @@ class PostgresEngine final : public Engine {
     return std::make_unique<Listener>(std::move(backend), target, stats_);
   }
 
-  std::uint32_t required_level() const override { return required_level_; }
-
-  absl::Status RequireLevel(std::uint32_t level, Deadline deadline) override {
-    deadline = deadline.EarlierOf(Deadline::After(request_timeout_));
-    ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kWrite, deadline));
-    RETURN_IF_ERROR(RequireLevelOn({*lease, statements_, lives_, deadline}, level));
-    if (level != 0) {
-      required_level_ = level;
-    }
-    return absl::OkStatus();
+  absl::Status RaiseBarrier(Deadline deadline) override {
+    return presence_.KeepBarrierRaised(deadline.EarlierOf(Deadline::After(request_timeout_)));
   }
 
   void BeginShutdown() override { shutdown_->Begin(); }
@@ -166,7 +154,6 @@ class PostgresEngine final : public Engine {
   const std::shared_ptr<Stats> stats_;
   const bool listens_;
   const Duration request_timeout_;
-  std::atomic<std::uint32_t> required_level_;
   const Connector connector_;
   const Connector direct_;
   const Statements statements_;
@@ -208,7 +195,6 @@ absl::StatusOr<std::string> PrepareSchema(Connection& connection, const Catalogu
     ASSIGN_OR_RETURN(const std::vector<AppliedMigration> applied, ReadApplied(work, schema));
     WarnOf(FindOutsideSearchPath(connection, work, schema));
     RETURN_IF_ERROR(CheckApplied(EmbeddedMigrations(), applied));
-    connection.set_schema(SchemaStateOf(applied));
     RETURN_IF_ERROR(InsertCatalogue(work, schema, catalogue));
     work.exec("commit");
     return absl::OkStatus();
@@ -300,20 +286,13 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options&
   if (has_direct) {
     RETURN_IF_ERROR(CheckDirect(direct, options, *connection, schema));
   }
-  const absl::Status routines =
-      DetectRoutines(*connection, Statements(schema), Deadline::After(options.request_timeout));
-  if (absl::IsFailedPrecondition(routines)) {
-    Log(Severity::kWarning, "reads and writes are slower without the database's routines",
-        {{"cause", MessageOf(routines)}});
-  }
   WarnOfLoggedParameters(*connection, Deadline::After(options.request_timeout));
   Log(Severity::kInfo, "database opened",
       {{"schema", schema}, {"pooler", connection->pooled()}, {"direct", has_direct}});
   const bool listens = options.wake_ups && options.max_conns > kLeastConnections &&
                        (has_direct || !connection->pooled());
-  return std::make_unique<PostgresEngine>(
-      std::move(catalogue), options, std::move(connector), std::move(direct), schema,
-      connection->schema().required_level, listens, std::move(shutdown));
+  return std::make_unique<PostgresEngine>(std::move(catalogue), options, std::move(connector),
+                                          std::move(direct), schema, listens, std::move(shutdown));
 }
 
 }  // namespace engine::inline halo::postgres

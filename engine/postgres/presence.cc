@@ -5,6 +5,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/postgres/barrier.h"
 #include "engine/postgres/beat_rows.h"
 #include "engine/postgres/incarnation.h"
 #include "engine/postgres/rows.h"
@@ -19,8 +20,7 @@ constexpr Duration kPresenceLockTimeout = std::chrono::seconds(1);
 
 }  // namespace
 
-void PostgresPresence::AddRestoreCheck(const EpochStatements& epochs, SchemaState schema,
-                                       std::vector<Step>& steps) {
+void PostgresPresence::AddRestoreCheck(const EpochStatements& epochs, std::vector<Step>& steps) {
   MutexLock lock(mutex_);
   if (GUARD("postgres.restore-epoch", !last_beat_.has_value())) {
     return;
@@ -28,9 +28,7 @@ void PostgresPresence::AddRestoreCheck(const EpochStatements& epochs, SchemaStat
   Params params;
   params.Text(last_beat_->replica).Time(last_beat_->at).Int32(last_beat_->journal_oid);
   params.Int64(static_cast<std::int64_t>(last_beat_->epoch));
-  const bool is_in_beats = last_beat_->is_in_beats && schema.has_beats;
-  steps.push_back(
-      {is_in_beats ? epochs.note_restore : epochs.note_restore_by_old_row, std::move(params)});
+  steps.push_back({epochs.note_restore, std::move(params)});
 }
 
 absl::StatusOr<PostgresPresence::Written> PostgresPresence::Write(const Pool::Lease& lease,
@@ -38,7 +36,7 @@ absl::StatusOr<PostgresPresence::Written> PostgresPresence::Write(const Pool::Le
                                                                   Deadline deadline) {
   ASSIGN_OR_RETURN(const EpochStatements* epochs, statements_.EpochsFor(*lease, deadline));
   std::vector<Step> all = {{statements_.ping, {}}, {epochs->note, {}}};
-  AddRestoreCheck(*epochs, lease->schema(), all);
+  AddRestoreCheck(*epochs, all);
   const std::size_t epoch_step = all.size();
   all.push_back({epochs->read, {}});
   for (Step& step : steps) {
@@ -66,56 +64,49 @@ absl::StatusOr<Life> PostgresPresence::NoteLife(Deadline deadline) {
   return written.life;
 }
 
-absl::StatusOr<Pulse> PostgresPresence::BeatOn(const Pool::Lease& lease, const Replica& self,
-                                               Deadline deadline) {
-  const SchemaState schema = lease->schema();
-  std::vector<BeatTable> tables = {BeatTable::kOld};
-  if (schema.has_beats) {
-    tables.push_back(BeatTable::kNew);
-  }
-  const bool needs_old_row = GUARD("postgres.old-row-ends", schema.required_level == 0);
-  std::vector<Step> steps = {{statements_.applied, {}}};
-  for (const BeatTable table : tables) {
-    steps.push_back(SweepBeats(table));
-    if (table == BeatTable::kNew || needs_old_row) {
-      steps.push_back(WriteBeat(table, self));
-    }
-  }
-  const std::size_t first_read = steps.size();
-  for (const BeatTable table : tables) {
-    steps.push_back(ReadBeats(table));
-  }
-  const Duration sent = SystemClock().SinceBoot();
-  ASSIGN_OR_RETURN(const Written written, Write(lease, std::move(steps), deadline));
-  const absl::StatusOr<SchemaState> found = CheckSchemaRows(written.results[0]);
-  RETURN_IF_ERROR(lease->CloseOnError(found.status()));
-  lease->set_schema(*found);
-  required_level_ = found->required_level;
-  Pulse pulse;
-  pulse.life = written.life;
-  if (const Result& beat = written.results[first_read - 1]; beat.rows() == 1) {
-    pulse.now = beat.Time(0, 0);
-    guesser_.SawClock(written.life.origin, {sent, beat.Time(0, 1), SystemClock().SinceBoot()});
-    MutexLock lock(mutex_);
-    last_beat_ =
-        LastBeat{self.name, pulse.now, written.journal_oid, written.life.epoch, schema.has_beats};
-  }
-  for (std::size_t i = 0; i < tables.size(); ++i) {
-    AddToPulse(tables[i], written.results[first_read + i], pulse);
+absl::StatusOr<Pulse> PostgresPresence::Beat(const Replica& self, Deadline deadline) {
+  pool_.WakeWatchdog();  // A stalled transaction then ends even while nobody waits for it.
+  absl::StatusOr<Pulse> pulse = Exchange(self, deadline);
+  // The database no longer fits, which the other connections checked only when they were opened.
+  if (GUARD_AGAINST("postgres.retires-connections", absl::IsFailedPrecondition(pulse.status()))) {
+    pool_.RetireConnections();
   }
   return pulse;
 }
 
-absl::StatusOr<Pulse> PostgresPresence::Beat(const Replica& self, Deadline deadline) {
-  pool_.WakeWatchdog();  // A stalled transaction then ends even while nobody waits for it.
+absl::StatusOr<Pulse> PostgresPresence::Exchange(const Replica& self, Deadline deadline) {
+  enum : std::uint8_t { kApplied, kSwept, kOwnBeat, kAllBeats };
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kLease, deadline));
-  const SchemaState assumed = lease->schema();
-  ASSIGN_OR_RETURN(Pulse pulse, BeatOn(lease, self, deadline));
-  if (GUARD("postgres.beat-follows-schema", lease->schema() == assumed)) {
-    return pulse;
+  const Duration sent = SystemClock().SinceBoot();
+  ASSIGN_OR_RETURN(
+      const Written written,
+      Write(lease, {{statements_.applied, {}}, SweepBeats(), WriteBeat(self), ReadBeats()},
+            deadline));
+  const Duration replied = SystemClock().SinceBoot();
+  const Result& applied = written.results[kApplied];
+  RETURN_IF_ERROR(CheckApplied(EmbeddedMigrations(), AppliedIn(applied)));
+  if (GUARD_AGAINST("postgres.barrier-again", keeps_barrier_)) {
+    RETURN_IF_ERROR(RaiseBarrierOn({*lease, statements_, lives_, deadline}, applied));
   }
-  // After a migration or a restore, the first try may have missed a table.
-  return BeatOn(lease, self, deadline);
+  Pulse pulse;
+  pulse.life = written.life;
+  if (const Result& beat = written.results[kOwnBeat]; beat.rows() == 1) {
+    pulse.now = beat.Time(0, 0);
+    guesser_.SawClock(written.life.origin, {sent, beat.Time(0, 1), replied});
+    MutexLock lock(mutex_);
+    last_beat_ = LastBeat{self.name, pulse.now, written.journal_oid, written.life.epoch};
+  }
+  AddToPulse(written.results[kAllBeats], pulse);
+  return pulse;
+}
+
+absl::Status PostgresPresence::KeepBarrierRaised(Deadline deadline) {
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kWrite, deadline));
+  const Source source{*lease, statements_, lives_, deadline};
+  ASSIGN_OR_RETURN(const Result applied, AskPresent(source, {statements_.applied, {}}));
+  RETURN_IF_ERROR(RaiseBarrierOn(source, applied));
+  keeps_barrier_ = true;
+  return absl::OkStatus();
 }
 
 }  // namespace engine::inline halo::postgres

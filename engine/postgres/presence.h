@@ -1,7 +1,8 @@
 // PostgresPresence: the seam of engine/presence.h in SQL.
 //
 // A beat is one transaction in one round trip. It notes the life, removes old rows, writes ours and
-// reads the others'. It also reads the migrations, which say what tables the next beat writes to.
+// reads the others'. It also reads the migrations, and so notices when a restore or a newer release
+// has changed them.
 
 #pragma once
 
@@ -20,17 +21,15 @@ namespace engine::inline halo::postgres {
 // Thread-safe; its calls block.
 class PostgresPresence final : public Presence {
  public:
-  // All must outlive it. Each beat updates `required_level`.
-  PostgresPresence(const Statements& statements, Pool& pool, Lives& lives, Guesser& guesser,
-                   std::atomic<std::uint32_t>& required_level)
-      : statements_(statements),
-        pool_(pool),
-        lives_(lives),
-        guesser_(guesser),
-        required_level_(required_level) {}
+  // All must outlive it.
+  PostgresPresence(const Statements& statements, Pool& pool, Lives& lives, Guesser& guesser)
+      : statements_(statements), pool_(pool), lives_(lives), guesser_(guesser) {}
 
   absl::StatusOr<Life> NoteLife(Deadline deadline) override;
   absl::StatusOr<Pulse> Beat(const Replica& self, Deadline deadline) override;
+
+  // Raises the version barrier. Each later beat does so again if a restore has lowered it.
+  absl::Status KeepBarrierRaised(Deadline deadline);
 
  private:
   // The last acknowledged heartbeat. A database that no longer has it was restored.
@@ -39,7 +38,6 @@ class PostgresPresence final : public Presence {
     Timestamp at;
     std::int32_t journal_oid = 0;
     std::uint64_t epoch = 0;
-    bool is_in_beats = false;
   };
   struct Written {
     Life life;
@@ -50,14 +48,14 @@ class PostgresPresence final : public Presence {
   // Runs `steps` in a transaction of its own, after the life was noted.
   absl::StatusOr<Written> Write(const Pool::Lease& lease, std::vector<Step> steps,
                                 Deadline deadline);
-  void AddRestoreCheck(const EpochStatements& epochs, SchemaState schema, std::vector<Step>& steps);
-  absl::StatusOr<Pulse> BeatOn(const Pool::Lease& lease, const Replica& self, Deadline deadline);
+  void AddRestoreCheck(const EpochStatements& epochs, std::vector<Step>& steps);
+  absl::StatusOr<Pulse> Exchange(const Replica& self, Deadline deadline);
 
   const Statements& statements_;
   Pool& pool_;
   Lives& lives_;
   Guesser& guesser_;
-  std::atomic<std::uint32_t>& required_level_;
+  std::atomic<bool> keeps_barrier_ = false;
   Mutex mutex_;
   std::optional<LastBeat> last_beat_ ABSL_GUARDED_BY(mutex_);
 };

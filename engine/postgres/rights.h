@@ -16,8 +16,8 @@ inline constexpr std::pair<const char*, const char*> kRights[] = {
     {"select, insert, update", "halo_leases"},
     {"select, insert, delete", "halo_idempotency"},
     {"select, insert", "halo_epoch"},
-    {"select, insert, update, delete", "halo_heartbeat"},
-    {"select, insert, update, delete", "halo_beats"},  // Locking a row needs `update`.
+    {"select, insert, update, delete", "halo_heartbeat"},  // 0.6.0 needs it during a roll.
+    {"select, insert, update, delete", "halo_beats"},      // Locking a row needs `update`.
     {"select, insert, update, delete", "halo_budget_buckets"},
     {"select, insert, update, delete", "halo_budget_batches"},
     {"select, insert, update, delete", "halo_budget_reservations"},

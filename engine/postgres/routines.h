@@ -1,18 +1,13 @@
-// The database's routines: whether a connection can use them, and the settings that they take.
+// The settings that the database's routines take.
 
 #pragma once
 
-#include <absl/status/statusor.h>
+#include <cstdint>
 
 #include "engine/postgres/connection.h"
 #include "engine/postgres/statements.h"
 
 namespace engine::inline halo::postgres {
-
-// Tells the connection which routines it can use. If there are none, it returns kFailedPrecondition
-// with the cause and its remedy. Blocks, and fails as the connection does.
-absl::Status DetectRoutines(Connection& connection, const Statements& statements,
-                            Deadline deadline);
 
 // Adds the names and values of the settings. A direct session has all but `lock_ms` already.
 void AddRoutineSettings(const Connection& connection, const Statements& statements,

@@ -6,8 +6,8 @@
 
 #include "engine/base/cures.h"
 #include "engine/base/guard.h"
+#include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
-#include "engine/lineage.h"
 #include "engine/postgres/sqlstate.h"
 
 namespace engine::inline halo::postgres {
@@ -168,12 +168,10 @@ absl::Status CheckApplied(const std::vector<Migration>& known,
   for (const Migration& migration : known) {
     const auto found = std::ranges::find(applied, migration.version, &AppliedMigration::version);
     if (found == applied.end()) {
-      if (migration.is_optional) {
-        continue;
-      }
-      return absl::FailedPreconditionError(
-          absl::StrFormat("the database schema is behind: %s is missing; run %s", migration.name,
-                          CuresOfProgram().migrate));
+      return WithReason(Reason::kUnmigrated,
+                        absl::FailedPreconditionError(
+                            absl::StrFormat("the database schema is behind: %s is missing; run %s",
+                                            migration.name, CuresOfProgram().migrate)));
     }
     if (found->name != migration.name) {
       return absl::FailedPreconditionError(
@@ -191,22 +189,13 @@ absl::Status CheckApplied(const std::vector<Migration>& known,
   return absl::OkStatus();
 }
 
-SchemaState SchemaStateOf(const std::vector<AppliedMigration>& applied) {
-  const auto row = std::ranges::find(applied, kBarrierSchema, &AppliedMigration::version);
-  if (row == applied.end()) {
-    return {};
-  }
-  return {true, row->min_binary_schema >= kBarrierSchema ? kLineageLevel : 0};
-}
-
-absl::StatusOr<SchemaState> CheckSchemaRows(const Result& rows) {
+std::vector<AppliedMigration> AppliedIn(const Result& rows) {
   std::vector<AppliedMigration> applied;
   applied.reserve(static_cast<std::size_t>(rows.rows()));
   for (int row = 0; row < rows.rows(); ++row) {
     applied.push_back({rows.Int32(row, 0), std::string(rows.Bytes(row, 1)), rows.Int32(row, 2)});
   }
-  RETURN_IF_ERROR(CheckApplied(EmbeddedMigrations(), applied));
-  return SchemaStateOf(applied);
+  return applied;
 }
 
 absl::Status InsertCatalogue(pqxx::transaction_base& work, const std::string& schema,

@@ -55,17 +55,13 @@ absl::Status HiddenMigrationsError();
 absl::StatusOr<std::vector<AppliedMigration>> ReadApplied(pqxx::transaction_base& work,
                                                           const std::string& schema);
 
-// Whether a binary that knows `known` can work with what was applied: all of `known` was that is
-// not optional, and whatever is newer accepts it. Fails with kFailedPrecondition.
+// Whether a binary that knows `known` can work with what was applied: all of `known` was, and
+// whatever is newer accepts it. Fails with kFailedPrecondition.
 absl::Status CheckApplied(const std::vector<Migration>& known,
                           const std::vector<AppliedMigration>& applied);
 
-// This migration adds halo_beats, and its row holds the version barrier.
-inline constexpr int kBarrierSchema = 6;
-SchemaState SchemaStateOf(const std::vector<AppliedMigration>& applied);
-
-// Takes the result of Statements::applied. Fails as CheckApplied does for this binary.
-absl::StatusOr<SchemaState> CheckSchemaRows(const Result& rows);
+// Takes the result of Statements::applied.
+std::vector<AppliedMigration> AppliedIn(const Result& rows);
 
 // Inserts the streams that the store lacks. Fails with kFailedPrecondition when a stream has
 // another name or number there.

@@ -10,7 +10,6 @@
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/postgres/routines.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/server_facts.h"
 
@@ -53,9 +52,7 @@ absl::Status CheckSchema(Connection& connection, const Statements& statements, D
     RETURN_IF_ERROR(hidden.status);
     RETURN_IF_ERROR(hidden.results[0].Bool(0, 0) ? HiddenMigrationsError() : absl::OkStatus());
   }
-  ASSIGN_OR_RETURN(const SchemaState schema, CheckSchemaRows(outcome.results[0]));
-  connection.set_schema(schema);
-  return absl::OkStatus();
+  return CheckApplied(EmbeddedMigrations(), AppliedIn(outcome.results[0]));
 }
 
 // A pooler invents the process id that it tells at connect; the server behind it says another.
@@ -117,8 +114,6 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::Connect(
   ASSIGN_OR_RETURN(std::unique_ptr<Connection> connection, ConnectBare(deadline, admit));
   RETURN_IF_ERROR(CheckSearchPath(*connection, statements.schema, deadline));
   RETURN_IF_ERROR(CheckSchema(*connection, statements, deadline));
-  const absl::Status routines = DetectRoutines(*connection, statements, deadline);
-  RETURN_IF_ERROR(absl::IsFailedPrecondition(routines) ? absl::OkStatus() : routines);
   if (connection->pooled()) {
     return connection;
   }
@@ -132,15 +127,9 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::Connect(
   // What inserts is prepared by who inserts: a table that somebody keeps others from changing, to
   // make an index perhaps, can still be read.
   std::vector<const Statement*> prepared = {
-      &statements.begin, &statements.settings, &statements.lock,
-      &statements.news,  &statements.rows,     &statements.small_rows,
-      &statements.tails, &statements.answers,  &statements.ping};
-  if (connection->has_newer_routines()) {
-    prepared.insert(prepared.end(),
-                    {&statements.catch_up, &statements.append, &statements.lock_and_read});
-  } else if (connection->has_routines()) {
-    prepared.insert(prepared.end(), {&statements.catch_up_by_routine, &statements.append});
-  }
+      &statements.begin, &statements.settings,   &statements.lock,   &statements.news,
+      &statements.rows,  &statements.small_rows, &statements.tails,  &statements.answers,
+      &statements.ping,  &statements.catch_up,   &statements.append, &statements.lock_and_read};
   if (GUARD("postgres.insert-at-first-use", false)) {
     prepared.push_back(&statements.insert);
   }

@@ -100,8 +100,7 @@ class PostgresSqlPool final : public SqlPool {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<SqlPool>> OpenSqlPool(Options options,
-                                                     const std::string& required_table) {
+absl::StatusOr<std::unique_ptr<SqlPool>> OpenSqlPool(Options options) {
   options.stats = std::make_shared<Stats>();
   ASSIGN_OR_RETURN(auto servers,
                    ParseAddress(options.url, options.insecure_tls, options.application_name));
@@ -110,15 +109,9 @@ absl::StatusOr<std::unique_ptr<SqlPool>> OpenSqlPool(Options options,
   std::optional<std::string> schema;
   RETURN_IF_ERROR(connection->WithPqxx([&](pqxx::nontransaction& work) -> absl::Status {
     ASSIGN_OR_RETURN(schema, FindSchema(*connection, work));
-    if (!schema || Exec(work, "select pg_catalog.to_regclass($1)",
-                        work.quote_name(*schema) + "." + required_table)[0][0]
-                       .is_null()) {
-      return absl::FailedPreconditionError(
-          absl::StrFormat("the database has no tables for %s; run `halo-server migrate` or serve "
-                          "with --auto-migrate",
-                          options.application_name));
-    }
-    return absl::OkStatus();
+    ASSIGN_OR_RETURN(const auto applied,
+                     schema ? ReadApplied(work, *schema) : std::vector<AppliedMigration>());
+    return CheckApplied(EmbeddedMigrations(), applied);
   }));
   WarnOfLoggedParameters(*connection, Deadline::After(options.request_timeout));
   return std::make_unique<PostgresSqlPool>(options, connector, *schema);

@@ -7,9 +7,7 @@
 
 namespace engine::inline halo::postgres {
 
-// Blocks, and fails as Open does. If the store's schema lacks `required_table`, it fails with
-// kFailedPrecondition and names options.application_name.
-absl::StatusOr<std::unique_ptr<SqlPool>> OpenSqlPool(Options options,
-                                                     const std::string& required_table);
+// Blocks, and fails as Open does.
+absl::StatusOr<std::unique_ptr<SqlPool>> OpenSqlPool(Options options);
 
 }  // namespace engine::inline halo::postgres

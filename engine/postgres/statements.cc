@@ -402,9 +402,7 @@ EpochStatements EpochsWith(std::string_view timeline, const std::string& quoted_
   };
   const std::string_view is_copy = GUARD("postgres.copy-epoch", false) ? "false" : kIsCopySql;
   return {make(Replace(Replace(kNoteEpochSql, "@DATABASE@", kDatabaseSql), "@IS_COPY@", is_copy)),
-          make(kNoteRestoreSql),
-          make(Replace(kNoteRestoreSql, "halo_beats", "halo_heartbeat")),
-          make(kEpochSql),
+          make(kNoteRestoreSql), make(kEpochSql),
           make(std::string(kPingSql) + ", l.system_identifier, l.timeline from @LIFE@ l"),
           make(kLeaseAcquireSql)};
 }
@@ -490,18 +488,13 @@ void Statements::SetRoutines(const std::string& quoted) {
                               std::string_view more = "") {
     return absl::StrFormat("%s.%s(%s%s)", quoted, routine, Placeholders(parameters), more);
   };
-  // It can share the name of `catch_up`, because a connection uses only one of the two.
-  catch_up_by_routine = {"halo_catch_up", "select * from " + call("halo_catch_up", 5)};
+  catch_up_by_routine = {"", "select * from " + call("halo_catch_up", 5)};
   catch_up_with_settings = {"", "select * from " + call("halo_catch_up", 7)};
   // A call has a null for each output.
   append = {"halo_append", "call " + call("halo_append", 36, ",null,null,null,null,null,null")};
   tails_by_routine = {"", "select * from " + call("halo_tails", 1)};
   lock_and_read = {"halo_lock_and_read", "select * from " + call("halo_lock", 3)};
   insert_by_routine = {"", "select 1 / " + call("halo_insert", 17) + "::int4"};
-  for (Statement* statement : {&catch_up, &catch_up_by_routine, &catch_up_with_settings, &append,
-                               &tails_by_routine, &lock_and_read, &insert_by_routine}) {
-    statement->calls_routine = true;
-  }
 }
 
 void Statements::SetLeases(const std::string& quoted) {

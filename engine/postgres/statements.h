@@ -75,8 +75,8 @@ struct Setting {
 // freshly analysed table a sequential scan would look cheaper, and a moment later the table is
 // large. Plans with parameters are made once: planning would cost more than running.
 //
-// A policy that hides rows from us is an error, not an empty journal. The feature level lets us
-// pass the version barrier.
+// A policy that hides rows from us is an error, not an empty journal. The triggers of the version
+// barrier know a release by halo.feature_level, for which this one sends its schema.
 inline constexpr Setting kPins[] = {{"enable_indexscan", "on"},
                                     {"enable_nestloop", "on"},
                                     {"enable_seqscan", "off"},
@@ -85,7 +85,7 @@ inline constexpr Setting kPins[] = {{"enable_indexscan", "on"},
                                     {"plan_cache_mode", "force_generic_plan"},
                                     {"jit", "off"},
                                     {"row_security", "off"},
-                                    {"halo.feature_level", "3"},
+                                    {"halo.feature_level", "8"},
                                     {"client_min_messages", "warning"}};
 
 // Returns an expression that switches transaction_timeout off on servers that have it (from 17 on).
@@ -105,7 +105,6 @@ struct EpochStatements {
   // Adds a further row if the database was restored since a heartbeat. That heartbeat's $1 replica,
   // $2 time, $3 journal oid, $4 epoch. Runs after `note`.
   Statement note_restore;
-  Statement note_restore_by_old_row;  // It looks for the heartbeat in halo_heartbeat.
   // Returns the epoch. It is a separate statement, because another replica may just have noted it.
   Statement read;
   Statement identify;       // As `ping`, then the system identifier and the timeline.

@@ -102,14 +102,13 @@ absl::Status PostgresTransaction::TakeLock(const Question* question) {
   const Limits limits = LimitsFor(deadline_);
   open_ = true;
   std::vector<Step> steps = {{statements_.begin, {}}, statements_.Settings(*lease_, limits)};
-  const bool by_routine = question != nullptr && lease_->has_newer_routines();
   Params lock;
   lock.Int64(limits.statement_ms);
-  if (by_routine) {
+  if (question == nullptr) {
+    steps.push_back({statements_.lock, std::move(lock)});
+  } else {
     lock.Append(TailsParams(catalogue_)).Append(AnswersParams(question->answers));
-  }
-  steps.push_back({by_routine ? statements_.lock_and_read : statements_.lock, std::move(lock)});
-  if (question != nullptr) {
+    steps.push_back({statements_.lock_and_read, std::move(lock)});
     AddSteps(*question, /*with_lock=*/true, steps);
   }
   const Duration sent = SystemClock().SinceBoot();
@@ -129,18 +128,17 @@ absl::Status PostgresTransaction::TakeLock(const Question* question) {
   standby_names_ = outcome.results[1].Bytes(0, kSettingsStandbyNames);
   const Result& locked = outcome.results[2];
   const int last = locked.rows() - 1;
-  locked_oid_ = static_cast<std::uint32_t>(by_routine ? locked.Int32(last, kLockedJournalOid)
-                                                      : locked.Int64(last, 0));
   if (question == nullptr) {
+    locked_oid_ = static_cast<std::uint32_t>(locked.Int64(last, 0));
     return absl::OkStatus();
   }
-  ASSIGN_OR_RETURN(early_state_, TakeAnswer(*question, /*with_lock=*/true, outcome.results,
-                                            by_routine ? 2 : 3, sent));
+  locked_oid_ = static_cast<std::uint32_t>(locked.Int32(last, kLockedJournalOid));
+  ASSIGN_OR_RETURN(early_state_,
+                   TakeAnswer(*question, /*with_lock=*/true, outcome.results, 2, sent));
   early_question_ = *question;
   std::ranges::sort(early_question_.answers);
   // The server read the clock this long after it had received the request.
-  const std::chrono::microseconds waited(ends_.clock.micros -
-                                         locked.Time(last, by_routine ? kLockBegan : 1).micros);
+  const std::chrono::microseconds waited(ends_.clock.micros - locked.Time(last, kLockBegan).micros);
   clock_.sent = std::clamp<Duration>(sent + waited - waited / 1000, sent, clock_.replied);
   return absl::OkStatus();
 }
@@ -200,15 +198,13 @@ void PostgresTransaction::RollBack() {
 // judged as of before the wait for its lease.
 void PostgresTransaction::AddSteps(const Question& question, bool with_lock,
                                    std::vector<Step>& steps) const {
-  const bool has_lock_read = with_lock && lease_->has_newer_routines();
-  if (!has_lock_read) {
+  if (!with_lock) {
     steps.push_back({HasOnlyRoutinesPlanned() ? statements_.tails_by_routine : statements_.tails,
                      TailsParams(catalogue_)});
   }
-  steps.push_back(with_lock && lease_->has_routines()
-                      ? CatchUpInTransaction(*lease_, statements_, question.after)
-                      : Step{statements_.news, AllNewsParams(question.after)});
-  if (!has_lock_read && !question.answers.empty()) {
+  steps.push_back(with_lock ? CatchUpInTransaction(*lease_, statements_, question.after)
+                            : Step{statements_.news, AllNewsParams(question.after)});
+  if (!with_lock && !question.answers.empty()) {
     steps.push_back({statements_.answers, AnswersParams(question.answers)});
   }
   if (!question.fences.empty()) {
@@ -226,10 +222,9 @@ absl::StatusOr<LockedState> PostgresTransaction::TakeAnswer(const Question& ques
   RETURN_IF_ERROR(TakeEnds(results[first], sent));
   LockedState state = StateOf(ends_);
   state.may_lack_standby = MayLackStandby();
-  ASSIGN_OR_RETURN(state.news, with_lock && lease_->has_routines()
-                                   ? CaughtUpOf(question.after, results[first + 1])
-                                   : NewsOf(question.after, results[first + 1]));
-  if (const Result& locked = results[first]; with_lock && lease_->has_newer_routines()) {
+  ASSIGN_OR_RETURN(state.news, with_lock ? CaughtUpOf(question.after, results[first + 1])
+                                         : NewsOf(question.after, results[first + 1]));
+  if (const Result& locked = results[first]; with_lock) {
     ASSIGN_OR_RETURN(const Result answers,
                      Result::OfRecords(locked.Bytes(locked.rows() - 1, kLockAnswers)));
     state.answers = AnswersOf(answers);

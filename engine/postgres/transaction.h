@@ -75,7 +75,7 @@ class PostgresTransaction final : public Transaction {
                                          Duration sent);
   void AddInserts(std::vector<Step>& steps) const;
   // Behind a pooler any other statement is planned anew, while other writers wait for the lock.
-  bool HasOnlyRoutinesPlanned() const { return lease_->pooled() && lease_->has_routines(); }
+  bool HasOnlyRoutinesPlanned() const { return lease_->pooled(); }
   // The deadline on the server's clock; never later, however long an answer took.
   std::optional<Timestamp> OnServer(Deadline deadline) const;
   bool MayLackStandby() const;

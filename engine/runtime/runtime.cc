@@ -112,7 +112,7 @@ Runtime::Runtime(Engine& engine, Parts parts, const RuntimeSetup& setup)
       checkpointed_(setup.checkpointed),
       audit_(engine.journal(), std::move(parts.audit), CoalescerOptionsOf(setup), setup.on_rebuilt),
       main_(engine.journal(), std::move(parts.main), CoalescerOptionsOf(setup), setup.on_rebuilt),
-      lineage_(setup.lineage, engine.required_level(), [this] { return history_changes(); }),
+      lineage_(setup.lineage, [this] { return history_changes(); }),
       committer_(engine.journal(), main_.follower(), &audit_.follower(), CommitterOptionsOf(setup)),
       heartbeat_(engine.presence(), proof_, {&main_.follower(), &audit_.follower()},
                  HeartbeatOptionsOf(setup)),

@@ -7,7 +7,6 @@
 #include "engine/base/logging.h"
 #include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
-#include "engine/lineage.h"
 #include "engine/sqlite/format1.h"
 #include "engine/sqlite/head_mark.h"
 #include "engine/sqlite/journal_tables.h"
@@ -33,8 +32,7 @@ absl::StatusOr<std::vector<std::string>> Format1Files(const Directory& directory
 
 absl::Status FillTables(const Directory& directory, bool converts, const Catalogue& catalogue,
                         Connection& target) {
-  const bool is_new = GUARD("sqlite.converts-unfinished", !converts);
-  RETURN_IF_ERROR(BeginNewStore(target, is_new ? kLineageLevel : 0));
+  RETURN_IF_ERROR(BeginNewStore(target));
   RETURN_IF_ERROR(converts ? CopyFormat1(directory, target) : absl::OkStatus());
   RETURN_IF_ERROR(MergeCatalogue(target, catalogue).status());
   return target.RunScript("commit; pragma journal_mode = wal");

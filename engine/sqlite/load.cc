@@ -38,16 +38,11 @@ class SqliteLoader final : public Loader {
   absl::Status Begin(const Catalogue& catalogue) {
     ASSIGN_OR_RETURN(file_, directory_.Create(kNewName));
     ASSIGN_OR_RETURN(connection_, Connection::Open(directory_.PathOf(kNewName), "mode=rw"));
-    RETURN_IF_ERROR(BeginNewStore(*connection_, required_level()));
+    RETURN_IF_ERROR(BeginNewStore(*connection_));
     return MergeCatalogue(*connection_, catalogue).status();
   }
 
   Timestamp started_at() const override { return started_at_; }
-  std::uint32_t required_level() const override { return kLineageLevel; }
-
-  absl::Status SetRequiredLevel(std::uint32_t level) override {
-    return WriteRequiredLevel(*connection_, level);
-  }
 
   absl::Status SetFloor(StreamId stream, const Floor& floor) override {
     return WriteFloor(*connection_, stream, floor);

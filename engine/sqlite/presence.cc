@@ -23,7 +23,7 @@ absl::StatusOr<Pulse> StoredPresence::Beat(const Replica& self, Deadline deadlin
     for (const Replica& replica : pulse.replicas) {
       RETURN_IF_ERROR(connection.Run(
           "insert into halo_heartbeat values (? || '', ?, ?, ? || '', ? || '', ? || '', ? || '')",
-          {replica.name, replica.at.micros, replica.feature_level,
+          {replica.name, replica.at.micros, kStoredFeatureLevel,
            ArrayOf(replica, &FoldedStream::stream), ArrayOf(replica, &FoldedStream::position),
            ArrayOf(replica, &FoldedStream::fold_version),
            ArrayOf(replica, &FoldedStream::state_digest)}));

@@ -4,15 +4,11 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/lineage.h"
 
 namespace engine::inline halo::sqlite {
 namespace {
 
 constexpr int kApplicationId = 0x48414c4f;  // "HALO"
-// Both formats have the same tables, but releases below kLineageLevel refuse the second.
-constexpr int kFirstFormat = 2;
-constexpr int kLineageFormat = 3;
 
 constexpr char kTables[] = R"sql(
 create table halo_streams (
@@ -59,33 +55,27 @@ create view halo_audit as
 
 }  // namespace
 
-absl::Status BeginNewStore(Connection& connection, std::uint32_t required_level) {
+absl::Status BeginNewStore(Connection& connection) {
   // A commit logs whole pages, so small ones make a lone writer faster.
   RETURN_IF_ERROR(connection.RunScript(
       "pragma page_size = 2048; pragma journal_mode = off; pragma synchronous = off; begin"));
   RETURN_IF_ERROR(connection.RunScript(
       absl::StrFormat("pragma application_id = %d; %s", kApplicationId, kTables)));
-  return WriteRequiredLevel(connection, required_level);
+  return RaiseFormat(connection, kCurrentFormat);
 }
 
-absl::StatusOr<std::uint32_t> ReadRequiredLevel(Connection& connection) {
-  ASSIGN_OR_RETURN(const std::int64_t format, connection.Number("pragma user_version"));
-  return format == kLineageFormat ? kLineageLevel : 0;
-}
-
-absl::Status WriteRequiredLevel(Connection& connection, std::uint32_t level) {
-  if (level != 0 && level != kLineageLevel) {
-    return absl::InvalidArgumentError(
-        absl::StrFormat("this release has no format that requires feature level %d", level));
+absl::Status RaiseFormat(Connection& connection, int format) {
+  ASSIGN_OR_RETURN(const std::int64_t present, connection.Number("pragma user_version"));
+  if (GUARD_AGAINST("sqlite.keeps-format", present >= format)) {
+    return absl::OkStatus();
   }
-  const int format = GUARD("sqlite.required-level", level == 0) ? kFirstFormat : kLineageFormat;
   return connection.RunScript(absl::StrFormat("pragma user_version = %d", format));
 }
 
 absl::Status CheckFormat(Connection& connection) {
   ASSIGN_OR_RETURN(const std::int64_t application, connection.Number("pragma application_id"));
   ASSIGN_OR_RETURN(const std::int64_t format, connection.Number("pragma user_version"));
-  const bool is_known = format == kFirstFormat || format == kLineageFormat;
+  const bool is_known = format >= kOldestFormat && format <= kBarrierFormat;
   if (GUARD("sqlite.format", application == kApplicationId && is_known)) {
     return absl::OkStatus();
   }
@@ -93,8 +83,8 @@ absl::Status CheckFormat(Connection& connection) {
       application != kApplicationId
           ? absl::StrFormat("%s is not a Halo store: its application id is %d, not %d",
                             connection.path(), application, kApplicationId)
-          : absl::StrFormat("%s is of format %d; this program reads formats %d and %d",
-                            connection.path(), format, kFirstFormat, kLineageFormat));
+          : absl::StrFormat("%s is of format %d; this program reads formats %d to %d",
+                            connection.path(), format, kOldestFormat, kBarrierFormat));
 }
 
 absl::Status CheckPages(Connection& connection) {

@@ -6,13 +6,16 @@
 
 namespace engine::inline halo::sqlite {
 
-// Opens a transaction on an empty file and creates the tables. The caller commits and syncs.
-absl::Status BeginNewStore(Connection& connection, std::uint32_t required_level);
+// The formats have the same tables. Each keeps out the releases that do not know its number.
+inline constexpr int kOldestFormat = 2;  // An open for writing raises it.
+inline constexpr int kCurrentFormat = 3;
+inline constexpr int kBarrierFormat = 4;  // Engine::RaiseBarrier has been called.
 
-// The number of the format holds Engine::required_level, because every release checks it. A write
-// belongs to the open transaction, and fails with kInvalidArgument for a level without a format.
-absl::StatusOr<std::uint32_t> ReadRequiredLevel(Connection& connection);
-absl::Status WriteRequiredLevel(Connection& connection, std::uint32_t level);
+// Opens a transaction on an empty file and creates the tables. The caller commits and syncs.
+absl::Status BeginNewStore(Connection& connection);
+
+// Gives the file this format in the open transaction, unless it has a higher one.
+absl::Status RaiseFormat(Connection& connection, int format);
 
 // Fails with kFailedPrecondition if the file is of another application or format.
 absl::Status CheckFormat(Connection& connection);

@@ -74,6 +74,10 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const OpenBackend& open,
   ASSIGN_OR_RETURN(const std::shared_ptr<Engine> engine, open(catalogue));
   auto core = std::make_shared<StoreCore>(engine, std::move(declared), options);
   RETURN_IF_ERROR(core->Start(*engine, core->MakeSetup()));
+  // This cannot be undone, so it waits until the store has proven to be the program's own.
+  if (!GUARD("library.barrier", false)) {
+    RETURN_IF_ERROR(engine->RaiseBarrier(Deadline::Infinite()));
+  }
   Runtime& runtime = core->runtime();
   runtime.roster().SetHost(ProcessName());
   runtime.clock().Confirm(options.confirmed_time);

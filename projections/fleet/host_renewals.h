@@ -10,7 +10,7 @@
 namespace projections {
 
 // Drafts a renewal if the report repeats the host's last one, and else the whole report. Tombstones
-// follow for the reports that the history no longer needs. REQUIRES: the upgrade is finished.
+// follow for the reports that the history no longer needs.
 std::vector<engine::RecordDraft> DraftReportOrRenewal(const Reports& reports,
                                                       const NewReport& report,
                                                       engine::Timestamp received_at,

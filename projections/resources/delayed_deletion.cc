@@ -163,9 +163,6 @@ Judgement JudgeSchedule(const DeleteRequest& request, const ResourceEntry& entry
   if (entry.is_scheduled() && entry.table().scheduled_deletion()->refusal() == nullptr) {
     return Unchanged(entry, context);
   }
-  if (!GUARD("deletion.finished", context.may_delay)) {
-    return Refuse(RefusalReason::kObstacle, kDelayNeedsUpgrade);
-  }
   TrackedResources resources(context.image, context.footprint);
   TrackedStatuses statuses(context.statuses, context.footprint);
   RemovalPlan plan(context.registry, resources, statuses);

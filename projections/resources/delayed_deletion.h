@@ -8,9 +8,6 @@
 
 namespace projections {
 
-inline constexpr char kDelayNeedsUpgrade[] =
-    "an older release would ignore deletion_delay; run `halo upgrade finish` first";
-
 bool HasDelayedKind(const Registry& registry);
 
 // Whether a kind has a delay or a deletion is scheduled.

@@ -207,7 +207,7 @@ Judgement Take(const ReportRequest& request, const ReportState& state, const Sto
       AddConditions({.resource = entry.table(), .has_children = has_children, .reports = tables},
                     context, judgement);
     }
-    if (context.may_renew) {
+    if (request.may_renew) {
       RenewRepeated(context.statuses, judgement.proposal.records);
     }
   }

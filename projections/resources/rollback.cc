@@ -110,9 +110,6 @@ class RollbackChecker {
     if (const auto needed = needed_by_.find(entry.id()); needed != needed_by_.end()) {
       return Block(absl::StrFormat("%s needs it", Label(*needed->second)));
     }
-    if (!context_.may_delay && DelayInUndo(entry, context_).count() > 0) {
-      return Block(kDelayNeedsUpgrade);
-    }
     for (const ResourceEntry* child : tracked_.Children(entry.id())) {
       if (!child->is_deleting() && !child->is_scheduled() &&
           !GUARD("rollback.others-child", Need(child->id()) != nullptr)) {

@@ -130,8 +130,6 @@ struct RuleContext {
   engine::Footprint& footprint;
   std::string_view reason = {};        // Why the caller asks; the records of resources keep it.
   const Recovery* recovery = nullptr;  // Optional.
-  bool may_renew = false;              // Every release that can use the store reads renewals.
-  bool may_delay = false;              // They all know scheduled deletions.
   const TenantCap* cap = nullptr;      // Without it, tenants may grow.
   // A change is refused if the conditions of its resources take more steps than these together.
   std::size_t max_rule_steps = SIZE_MAX;

@@ -12,11 +12,8 @@ using engine::FoldedStream;
 using engine::Position;
 using engine::Replica;
 
-Replica Named(const std::string& name, std::uint32_t feature_level = 1) {
-  return {name,
-          {},
-          feature_level,
-          {{kEvents, Position{7}, 1, 0xFFFFFFFFFFFFFFFF}, {kThings, Position{9}, 2, 5}}};
+Replica Named(const std::string& name) {
+  return {name, {}, {{kEvents, Position{7}, 1, 0xFFFFFFFFFFFFFFFF}, {kThings, Position{9}, 2, 5}}};
 }
 
 TEST_P(JournalConformance, TheLifeThatAnswersHasOneEpoch) {
@@ -35,16 +32,17 @@ TEST_P(JournalConformance, ABeatTellsWhoIsAliveAndWhatTheyFolded) {
   ASSERT_EQ(first.replicas.size(), 1U);
   EXPECT_EQ(first.replicas[0].streams, Named("b").streams);
   engine::Presence& second = store().second() == nullptr ? presence : store().second()->presence();
-  Replica a = Named("a", 4);
+  Replica a = Named("a");
   a.streams.clear();
   ASSERT_OK(second.Beat(a, Soon()));
-  ASSERT_OK_AND_ASSIGN(const engine::Pulse pulse, presence.Beat(Named("b", 2), Soon()));
+  Replica b = Named("b");
+  b.streams.pop_back();
+  ASSERT_OK_AND_ASSIGN(const engine::Pulse pulse, presence.Beat(b, Soon()));
   ASSERT_EQ(pulse.replicas.size(), 2U);
   EXPECT_EQ(pulse.replicas[0].name, "a");
-  EXPECT_EQ(pulse.replicas[0].feature_level, 4U);
   EXPECT_THAT(pulse.replicas[0].streams, testing::IsEmpty());
   EXPECT_EQ(pulse.replicas[1].name, "b");
-  EXPECT_EQ(pulse.replicas[1].feature_level, 2U);
+  EXPECT_EQ(pulse.replicas[1].streams, b.streams);
   EXPECT_GE(pulse.now, pulse.replicas[1].at);
   EXPECT_GE(pulse.replicas[1].at, pulse.replicas[0].at);
   EXPECT_EQ(pulse.life, first.life);

@@ -1,11 +1,9 @@
 // The engine's pages and their routes: replicas, streams and transactions.
 
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 
 import { open } from './browser.mjs';
 import { CLUSTERS, MARKUP, company } from './company.mjs';
@@ -27,18 +25,6 @@ async function until(check) {
 async function shoot(tab, name) {
   const folder = process.env.HALO_TEST_SCREENSHOTS;
   if (folder) await tab.page.screenshot({ path: `${folder}/${name}.png`, fullPage: true });
-}
-
-export async function TheOverviewRemindsOfAnUpgradeUntilItIsFinished() {
-  const server = new Server('--data-dir=data');
-  const released = fileURLToPath(new URL('../released/53b8433/files.tar.gz', import.meta.url));
-  execFileSync('tar', ['--no-same-owner', '-xzf', released], { cwd: server.folder });
-  const tab = await open(await server.start(), undefined, '');
-  await tab.sees('The upgrade is not finished. Run halo upgrade finish');
-  await shoot(tab, 'upgrade');
-  await server.call('upgrade/finish', {});
-  await tab.page.getByText('The upgrade is not finished').waitFor({ state: 'detached' });
-  await tab.sees('Needs attention');
 }
 
 export async function EachReplicaSeesAllAndWhoHoldsTheLeases() {

@@ -51,21 +51,20 @@ class HeartbeatTest : public testing::Test {
     projections.push_back(std::make_unique<support::ToyProjection>());
     follower_ = std::make_unique<Follower>(std::move(projections));
   }
-  void Start(std::uint32_t feature_level = 3) {
+  void Start() {
     heartbeat_ = std::make_unique<Heartbeat>(
         presence_, proof_, std::vector<const Follower*>{follower_.get()},
-        HeartbeatOptions{.interval = std::chrono::milliseconds(1),
-                         .replica = "we",
-                         .feature_level = feature_level});
+        HeartbeatOptions{.interval = std::chrono::milliseconds(1), .replica = "we"});
     heartbeat_->WaitForFirst(Soon());
   }
   void CatchUp() {
     const auto news = store_->journal().ReadAfter(follower_->cursors(), Soon());
     ASSERT_OK(news);
     follower_->Deliver(*news);
+    first_row_ = first_row_ == Digest::kEmpty ? news->rows.at(0).digest : first_row_;
   }
   Replica Other(std::uint64_t digest, Position position = Position{1}) {
-    return {"other", {}, 3, {{kThings, position, 1, digest}}};
+    return {"other", {}, {{kThings, position, 1, digest, first_row_}}};
   }
   std::uint64_t OurDigest() { return follower_->view()->Find(kThings)->image->StateDigest(); }
   void AwaitBeats() {
@@ -79,6 +78,7 @@ class HeartbeatTest : public testing::Test {
 
   const std::unique_ptr<Engine> store_ = memory::Open(support::Streams());
   const Origin life_{"life"};
+  Digest first_row_ = Digest::kEmpty;
   ScriptedPresence presence_;
   Proof proof_{std::chrono::hours(1)};
   std::unique_ptr<Follower> follower_;
@@ -144,7 +144,7 @@ TEST_F(HeartbeatTest, OtherPositionsAndFoldsAreNotCompared) {
   CatchUp();
   Start();
   Replica other = Other(OurDigest() + 1, Position{7});
-  other.streams.push_back({kThings, Position{1}, 2, OurDigest() + 1});
+  other.streams.push_back({kThings, Position{1}, 2, OurDigest() + 1, first_row_});
   for (int i = 0; i < 3; ++i) {
     presence_.Say(other);
     AwaitBeats();
@@ -168,22 +168,14 @@ TEST_F(HeartbeatTest, APositionThatWePassedIsStillCompared) {
   }));
 }
 
-TEST_F(HeartbeatTest, WritersAreToldWhatEveryReplicaCanRead) {
-  Replica old = Other(0, Position{9});
-  old.feature_level = 2;
-  presence_.Say(old);
-  Start(3);
-  EXPECT_TRUE(Becomes([&] { return heartbeat_->feature_level() == 2U; }));
-  EXPECT_EQ(heartbeat_->counters().replicas, 2U);
-  old.feature_level = 5;
-  presence_.Say(old);
-  EXPECT_TRUE(Becomes([&] { return heartbeat_->feature_level() == 3U; }));
-}
-
-TEST_F(HeartbeatTest, BeforeTheFirstBeatOnlyTheOldestTypesAreWritten) {
+TEST_F(HeartbeatTest, AnOutageThatEndsInAStoreThatDoesNotFitIsLoggedAgainOnce) {
   presence_.Refuse(absl::UnavailableError("store away"));
-  Start(3);
-  EXPECT_EQ(heartbeat_->feature_level(), 1U);
+  Start();
+  presence_.Refuse(absl::FailedPreconditionError("run the migrations"));
+  const std::uint64_t failed = heartbeat_->counters().failed;
+  ASSERT_TRUE(Becomes([&] { return heartbeat_->counters().failed > failed + 3; }));
+  EXPECT_THAT(support::LogLines(),
+              testing::Contains(testing::HasSubstr("run the migrations")).Times(1));
 }
 
 }  // namespace

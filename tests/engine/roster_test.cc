@@ -3,7 +3,6 @@
 #include <gmock/gmock.h>
 
 #include "engine/elector.h"
-#include "engine/replica_note.h"
 
 namespace engine::inline halo {
 namespace {
@@ -17,16 +16,15 @@ TEST(RosterTest, ALiveReplicaTellsTheLeasesOfItsValidTerms) {
   const auto terms = {term(long_name, std::chrono::hours(1)), term("ended", Duration::zero()),
                       term("controller", std::chrono::hours(1))};
   const std::vector<FoldedStream> streams = {{StreamId{3}, Position{7}, 1, 99}};
-  Replica told{"new", {10'000'000}, 1, streams};
+  Replica told{"new", {10'000'000}, streams};
   Roster roster;
   for (const auto& each : terms) {
     roster.AddTerm(each);
   }
   roster.SetHost("höst-1");
-  roster.AppendNote(told.streams);
-  TakeNote(told);
+  roster.Describe(told);
 
-  Roster::Heard heard{.pulse = {{}, {13'000'000}, {told, {"old", {13'000'000}, 1, streams}}},
+  Roster::Heard heard{.pulse = {{}, {13'000'000}, {told, {"old", {13'000'000}, streams}}},
                       .self = "old",
                       .patience = std::chrono::seconds(3)};
   const std::vector<Roster::Member> members = heard.Members();

@@ -10,7 +10,6 @@
 
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
-#include "schemas/feature_level.h"
 #include "tests/support/halo_server.h"
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
@@ -90,8 +89,8 @@ TEST_F(MigratorsTest, OneThatIsKilledMidwayLeavesNothingAndTheNextOneDoesAll) {
   EXPECT_EQ(exit.code, 0) << last->Stderr();
   EXPECT_EQ(
       last->Stdout(),
-      "applied 0008_next.sql\nthe store is in the schema \"public\"\ndatabase schema at v8\n");
-  EXPECT_EQ(Value("select count(*) from halo_schema_migrations"), "8");
+      "applied 0009_next.sql\nthe store is in the schema \"public\"\ndatabase schema at v9\n");
+  EXPECT_EQ(Value("select count(*) from halo_schema_migrations"), "9");
 }
 
 TEST_F(MigratorsTest, OfManyAtOnceOneDoesTheWorkThoughOthersAreKilled) {
@@ -105,12 +104,12 @@ TEST_F(MigratorsTest, OfManyAtOnceOneDoesTheWorkThoughOthersAreKilled) {
   for (std::size_t i = 0; i < runners.size(); ++i) {
     ASSERT_OK_AND_ASSIGN(const auto exit, runners[i]->Wait(Soon()));
     EXPECT_TRUE(exit.code == 0 || exit.signal == SIGKILL) << runners[i]->Stderr();
-    applied += runners[i]->Stdout().find("0008_next.sql") != std::string::npos ? 1 : 0;
+    applied += runners[i]->Stdout().find("0009_next.sql") != std::string::npos ? 1 : 0;
   }
   EXPECT_LE(applied, 1);
   EXPECT_EQ(Value("select string_agg(version::text, ',' order by version)"
                   " from halo_schema_migrations"),
-            "1,2,3,4,5,6,7,8");
+            "1,2,3,4,5,6,7,8,9");
   ASSERT_OK_AND_ASSIGN(const auto exit, Migrate(kNext)->Wait(Soon()));
   EXPECT_EQ(exit.code, 0);
 }
@@ -195,19 +194,6 @@ std::set<std::string> NamesOn(const std::string& url) {
   }
 }
 
-// Of /metrics; 0 when it is not there.
-double Metric(const std::string& url, const std::string& name) {
-  HttpClient http(url);
-  const auto page = http.Get("/metrics");
-  const std::size_t at = page.ok() ? page->body.find("\n" + name + " ") : std::string::npos;
-  return at == std::string::npos ? 0 : std::atof(page->body.c_str() + at + name.size() + 2);
-}
-
-bool BecomesLevel(const HaloServer& server, std::uint32_t level) {
-  return support::WaitFor([&] { return Metric(server.url(), "halo_feature_level") == level; },
-                          Soon(), std::chrono::milliseconds(20));
-}
-
 class RollingTest : public testing::Test {
  protected:
   void SetUp() override {
@@ -271,29 +257,6 @@ TEST_F(RollingTest, TwoBuildsServeOneDatabaseThroughAnUpgradeAndBack) {
                                             "--database-url-file", store_->flags()[1]}},
                                   Soon()));
   std::printf("[          ] %zu changes acknowledged\n", acknowledged.size());
-}
-
-// What only the next build can read is written when nobody is left who cannot, and no more when
-// somebody is back who cannot.
-TEST_F(RollingTest, TheFeatureLevelIsThatOfTheOldestBuildThatServes) {
-  const std::string now = support::Program("halo-server");
-  auto old_one = Start(now);
-  ASSERT_OK(MigrateToNext());
-  auto new_one = Start(kNext);
-  auto new_two = Start(kNext);
-  ASSERT_TRUE(
-      support::WaitFor([&] { return Metric(new_one->url(), "halo_replicas") == 3; }, Soon()));
-  EXPECT_TRUE(BecomesLevel(*new_one, schemas::kFeatureLevel));
-  EXPECT_TRUE(BecomesLevel(*old_one, schemas::kFeatureLevel));
-  ASSERT_OK(old_one->Stop());
-  // As if the minute had passed for which a replica counts that is not heard of.
-  ASSERT_OK(support::Sql(store_->owner_url(), "delete from halo_beats where feature_level = " +
-                                                  std::to_string(schemas::kFeatureLevel)));
-  EXPECT_TRUE(BecomesLevel(*new_one, schemas::kFeatureLevel + 1));
-  EXPECT_TRUE(BecomesLevel(*new_two, schemas::kFeatureLevel + 1));
-  old_one = Start(now);
-  EXPECT_TRUE(BecomesLevel(*new_one, schemas::kFeatureLevel));
-  EXPECT_TRUE(BecomesLevel(*new_two, schemas::kFeatureLevel));
 }
 
 // A next build never serves the schema of before.

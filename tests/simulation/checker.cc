@@ -299,8 +299,8 @@ bool Checker::IsStatedLimit(const Fact& denial, const Loss& loss) const {
   }
   // The removal is listed as uncertain, and there is a reason to doubt it.
   const std::string key = (kind == Kind::kDevice ? "revoked/" + id : now.row->key) + "/uncertain";
-  const bool may_be_uncertain = database_.required_level == 0 || now.decided != shared.decided ||
-                                (kind == Kind::kDevice && has_clock_jumped);
+  const bool may_be_uncertain =
+      now.decided != shared.decided || (kind == Kind::kDevice && has_clock_jumped);
   return may_be_uncertain && ListingOf(loss.now, stream, key).state != State::kUnknown;
 }
 

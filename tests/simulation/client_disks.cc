@@ -20,9 +20,6 @@ void Client::ChangeKindUnderLoad(Replica& replica) {
   if (replicas_.size() == 1) {
     return;
   }
-  if (database_.required_level == 0) {
-    return ChangeCluster(replica);  // Kinds need a finished upgrade.
-  }
   const Disks& disks = checker_.DisksAt(database_.head());
   const bool deletes = disks.maximum && OneIn(4);
   if (deletes) {

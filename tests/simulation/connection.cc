@@ -299,7 +299,6 @@ class RemoteEngine final : public Connection,
   engine::Presence& presence() override { return *this; }
   engine::Budgets* budgets() override { return channel_.database.budgets.get(); }
   absl::Status CheckReady(Deadline deadline) override { return journal_.Head(deadline).status(); }
-  std::uint32_t required_level() const override { return channel_.database.required_level; }
   std::string backend() const override { return "forking"; }
 
   void Close() override {

@@ -95,7 +95,6 @@ class Database {
   const engine::Clock& clock;
   // Budgets are outside the history, and do not fork.
   const std::unique_ptr<engine::Budgets> budgets = engine::memory::MakeBudgets(clock);
-  std::uint32_t required_level = 0;
   std::function<void(const Node&)> on_node = [](const Node& /*node*/) {};
 
  private:

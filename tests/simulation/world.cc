@@ -15,7 +15,6 @@ using std::chrono::seconds;
 World::World(const std::string& folder) : database_(schemas::Streams(), clock_) {
   engine::SetLogSink([](engine::Severity, std::string_view line) { CurrentProcess().log(line); });
   SetSeed(UINT64_MAX);
-  database_.required_level = engine::kLineageLevel;
   Replica& stranger = replicas_.emplace_back("stranger", folder, database_, checker_, prologue_);
   stranger.Start();
   for (int i = 0; i < 8; ++i) {
@@ -35,11 +34,6 @@ void World::Run(std::uint64_t seed, const std::string& script, Story& story) {
   client_.emplace(database_, checker_, replicas_, story);
   ChooseDisasters();
   applies_early_ = OneIn(2);
-  // A delayed deletion needs a finished upgrade.
-  if (OneIn(5) && script.find("delete") == std::string::npos) {
-    story.Tell("the store's upgrade is not finished");
-    database_.required_level = 0;
-  }
   database_.StartFrom(database_.AddEmpty());
   const engine::CheckpointOptions checkpoints = ChooseCheckpoints();
   for (const char* name : {"a", "b", "c"}) {

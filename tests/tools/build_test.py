@@ -105,6 +105,15 @@ executable('sum', 'a.cc', 'b.cc', 'main.cc', header, cpp_args: ['-include-pch', 
         self.assertEqual(done.stdout.splitlines()[-1], "HALO_SEED HALO_TEST_DATA")
         self.assertIn("of your shell: HALO_TOKEN HALO_TYPO HYPERFLEET_CONFIG\n", done.stderr)
 
+    def test_run_starts_the_server_with_all_its_guards(self):
+        self.write("meson.build", self.project + "subdir('api/main')")
+        self.write("api/main/meson.build", "executable('halo-server', 'main.cc')")
+        self.write("api/main/main.cc", "#include <cstdio>\n#include <cstdlib>\n"
+                   'int main() { std::puts(std::getenv("HALO_MUTANT") ? "mutant" : "whole"); }\n')
+        done = subprocess.run([self.tree / "dev", "run"], capture_output=True, text=True,
+                              env={"PATH": os.defpath, "HALO_MUTANT": "jwt.signature"})
+        self.assertEqual(done.stdout.splitlines()[-1], "whole", done.stderr)
+
     def test_each_source_has_a_command_that_compiles_it_alone(self):
         self.write("tests/of_another_build.cc", '#include "a.h"\n')
         self.build()

@@ -51,9 +51,8 @@ StoreAccess CheckDataDirectory(const std::string& dir, Findings& findings);
 void CheckJournal(const DoctorFlags& flags, bool is_served, Findings& findings);
 
 // lineage.cc. `expected_id` may be empty.
-absl::Status CheckLineage(engine::Engine& store, bool is_empty, const std::string& expected_id,
+absl::Status CheckLineage(engine::Engine& store, const std::string& expected_id,
                           Findings& findings);
-Finding UnfinishedUpgrade();
 
 // streams.cc
 inline constexpr char kDamageAdvice[] =

@@ -71,9 +71,6 @@ void JudgeSettings(const Inspection& found, Findings& findings) {
         findings.Either(
             "Set synchronous_standby_names, and start servers with --require-synchronous.",
             "Set synchronous_standby_names, and the option postgres.require_synchronous.")}},
-      {!found.pending_migrations.empty(),
-       {Grade::kWarn, "database",
-        "migrations are pending: " + JoinTexts(found.pending_migrations, ", "), migrate}},
       {!found.vacuums,
        {Grade::kWarn, "database", "autovacuum is off, so heartbeats and leases bloat their tables",
         "Turn autovacuum on."}},
@@ -99,11 +96,6 @@ void JudgeRights(const Inspection& found, Findings& findings) {
   const std::pair<bool, Finding> rules[] = {
       {!found.missing_rights.empty(),
        {Grade::kFail, "rights", "the role lacks " + JoinTexts(found.missing_rights, ", "), grant}},
-      {!found.forbidden_routines.empty(),
-       {Grade::kWarn, "rights",
-        "reads and writes are slower, because the role lacks execute on " +
-            JoinTexts(found.forbidden_routines, ", "),
-        grant}},
       // A program migrates its own tables by default, so its role owns them.
       {found.can_edit_journal && !findings.is_program,
        {Grade::kWarn, "rights", "the role may update halo_journal, which a server never does",

@@ -34,7 +34,6 @@ constexpr std::pair<const char*, const char*> kAreas[] = {
     {"limits", ""},
     {"clocks", "a readable store, or a --server with /metrics"},
     {"versions", "a migrated database, or a --server with /metrics"},
-    {"upgrade", ""},
     {"kinds", ""},
     {"adapters", ""},
     {"deletions", ""},

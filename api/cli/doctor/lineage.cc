@@ -1,11 +1,10 @@
-// Checks the store's id, and whether its upgrade is finished.
+// Checks the store's id.
 
 #include "api/cli/doctor/checks.h"
 #include "api/cli/store_layout.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/follower.h"
-#include "schemas/feature_level.h"
 
 namespace api::cli::doctor {
 namespace {
@@ -27,27 +26,9 @@ void JudgeStoreId(const std::string& id, const std::string& expected, Findings& 
   }
 }
 
-void JudgeUpgrade(std::uint32_t finished, std::uint32_t required, Findings& findings) {
-  constexpr char kRepeat[] = "Run `halo upgrade finish` again.";
-  if (required < finished) {
-    findings.Fail("upgrade", "the upgrade was finished, but the store admits older releases",
-                  kRepeat);
-  } else if (required > finished) {
-    findings.Warn("upgrade", "the store refuses older releases, but its journal lacks the record",
-                  kRepeat);
-  } else if (finished < schemas::kFeatureLevel) {
-    findings.all.push_back(UnfinishedUpgrade());
-  }
-}
-
 }  // namespace
 
-Finding UnfinishedUpgrade() {
-  return {Grade::kWarn, "upgrade", "the upgrade is not finished",
-          "See `halo upgrade status`, and run `halo upgrade finish` once you will not go back."};
-}
-
-absl::Status CheckLineage(engine::Engine& store, bool is_empty, const std::string& expected_id,
+absl::Status CheckLineage(engine::Engine& store, const std::string& expected_id,
                           Findings& findings) {
   const StoreLayout layout = StoreLayout::Of(store.journal().catalogue());
   if (layout.lineage.stream == engine::StreamId::kInvalid) {
@@ -66,10 +47,6 @@ absl::Status CheckLineage(engine::Engine& store, bool is_empty, const std::strin
   const engine::Branch& newest = engine::Lineage::In(*view, layout.lineage.stream).newest();
   findings.store_id = newest.store_id;
   JudgeStoreId(newest.store_id, expected_id, findings);
-  if (!layout.is_program) {
-    const std::uint32_t required = store.required_level();
-    JudgeUpgrade(is_empty ? required : newest.finished_level, required, findings);
-  }
   return absl::OkStatus();
 }
 

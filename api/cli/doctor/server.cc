@@ -100,7 +100,6 @@ void JudgeMetrics(const std::string& name, Series series, Findings& findings) {
        {Grade::kWarn, "journal", "lost writes wait for a decision",
         "Run `halo recover`, and apply or dismiss them."}},
       {"halo_checkpoint_faults", FailedVerification()},
-      {"halo_upgrade_unfinished", UnfinishedUpgrade()},
       {"halo_removal_paused",
        {Grade::kWarn, "clocks", name + " doubts the time, and has paused all removal by age",
         "Correct the clock. If it is right, wait or restart one replica with --confirm-time."}},

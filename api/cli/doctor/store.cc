@@ -138,9 +138,7 @@ absl::Status ReadJournal(const DoctorFlags& flags, bool is_served, Findings& fin
   }
   JudgeOrderTime(static_cast<double>(newest.micros - engine::SystemClock().Now().micros) / 1e6,
                  findings);
-  const bool is_empty =
-      std::ranges::all_of(tails, [](const auto& tail) { return Raw(tail.position) == 0; });
-  RETURN_IF_ERROR(CheckLineage(*store, is_empty, flags.expected_store, findings));
+  RETURN_IF_ERROR(CheckLineage(*store, flags.expected_store, findings));
   if (!layout.is_program) {
     NoteKindsOfJournal(store->journal(), findings);
   }

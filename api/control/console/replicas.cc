@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "engine/roster.h"
-#include "schemas/feature_level.h"
 
 namespace api {
 namespace {
@@ -27,7 +26,7 @@ void WriteLatencyPeriod(const engine::CommitTimes::Period& period, JsonWriter& j
 }
 
 // A name is the version, `_` and a UUID of version 7, whose first 12 digits are the milliseconds
-// of the start. Older releases have only the UUID.
+// of the start. Other programs have other names.
 void WriteFactsOfName(const std::string& name, JsonWriter& json) {
   const std::size_t version_end = name.find('_');
   if (version_end != std::string::npos) {
@@ -53,10 +52,8 @@ JsonArray MissingStreamsOf(const engine::Replica& replica, const engine::Catalog
   return names;
 }
 
-// A release of a lower feature level is ready without the streams that it does not know.
 bool IsUnready(const RosterMember& member, const engine::Catalogue& catalogue) {
-  return member.is_live && member.replica.feature_level >= schemas::kFeatureLevel &&
-         !MissingStreamsOf(member.replica, catalogue).empty();
+  return member.is_live && !MissingStreamsOf(member.replica, catalogue).empty();
 }
 
 void WriteReplicaLag(const engine::Replica& replica, const FurthestPositions& furthest,
@@ -86,7 +83,6 @@ void WriteReplicaList(const engine::Roster::Heard& heard, const engine::Catalogu
     json.Key("self").Bool(member.is_self).Key("live").Bool(member.is_live);
     json.Key("unready").Bool(IsUnready(member, catalogue));
     WriteFactsOfName(replica.name, json);
-    json.Key("featureLevel").Uint(replica.feature_level);
     json.Key("lastHeartbeat").String(engine::FormatTimestamp(replica.at));
     const std::int64_t silence = heard.pulse.now.micros - replica.at.micros;
     json.Key("silentMs").Int(std::max<std::int64_t>(silence / 1000, 0));

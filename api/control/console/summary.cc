@@ -5,7 +5,6 @@
 #include "api/control/fleet/report_error.h"
 #include "api/control/governance/freeze.h"
 #include "api/control/service_tokens/expiry.h"
-#include "api/control/upgrade/status.h"
 #include "engine/base/guard.h"
 #include "projections/kill_list.h"
 #include "projections/people/requests.h"
@@ -130,9 +129,6 @@ absl::Status WriteConsoleSummary(const ConsoleCall& call, JsonWriter& json) {
   }
   WriteFreezesOfSummary(call, json);
   WriteLossesOfSummary(call, json);
-  if (IsUpgradeUnfinished(call.host.store)) {
-    json.Key("upgradeUnfinished").Bool(true);
-  }
   json.Key("replicas").Uint(call.host.store.heartbeat().counters().speaking);
   WriteUnreadyReplicas(call.host.store, call.admitted.caller.May(Access::kAdmin),
                        json.Key("unreadyReplicas"));

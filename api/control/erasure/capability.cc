@@ -68,7 +68,7 @@ class ErasureRoutes {
   Eraser& eraser() { return eraser_; }
 
   Response Ask(const Call& call) {
-    auto read = ReadAllowedOrder(call);
+    auto read = ReadErasureOrder(call);
     if (auto* refusal = std::get_if<Response>(&read)) {
       return std::move(*refusal);
     }
@@ -83,7 +83,7 @@ class ErasureRoutes {
   }
 
   Response Confirm(const Call& call) {
-    auto read = ReadAllowedOrder(call);
+    auto read = ReadErasureOrder(call);
     if (auto* refusal = std::get_if<Response>(&read)) {
       return std::move(*refusal);
     }
@@ -96,11 +96,6 @@ class ErasureRoutes {
   }
 
  private:
-  std::variant<Response, ErasureOrder> ReadAllowedOrder(const Call& call) const {
-    const absl::Status level = CheckErasureLevel(store_);
-    return level.ok() ? ReadErasureOrder(call) : ControlError(409, engine::MessageOf(level));
-  }
-
   static Response OrFailure(const Call& call, absl::StatusOr<Response> answer) {
     const absl::Status& why = answer.status();
     if (absl::IsNotFound(why)) {

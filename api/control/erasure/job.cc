@@ -261,14 +261,6 @@ class ErasureJob {
 
 }  // namespace
 
-absl::Status CheckErasureLevel(const Store& store) {
-  return GUARD("erasure.older-release", store.feature_level() >= schemas::kRecoveryLevel)
-             ? absl::OkStatus()
-             : absl::FailedPreconditionError(
-                   "a replica of an older release is alive; upgrade or stop it, wait a minute, and "
-                   "try again");
-}
-
 ErasureLease::ErasureLease(Store& store, engine::Duration ttl, std::function<absl::Status()> go_on)
     : store_(store),
       ttl_(ttl),
@@ -294,7 +286,6 @@ absl::Status ErasureLease::CheckHistory() const {
 absl::Status ErasureLease::Hold() {
   RETURN_IF_ERROR(go_on_());
   RETURN_IF_ERROR(CheckHistory());
-  RETURN_IF_ERROR(CheckErasureLevel(store_));
   if (!renew_at_.HasPassed()) {
     return absl::OkStatus();
   }

@@ -26,9 +26,6 @@ struct ErasureReport {
   std::vector<std::string> former_names;
 };
 
-// Returns an error while a replica of an older release is alive.
-absl::Status CheckErasureLevel(const Store& store);
-
 // The lease `erasure`. The destructor gives it up.
 class ErasureLease {
  public:

@@ -4,9 +4,7 @@
 #include "api/control/shared/limiter.h"
 #include "engine/base/guard.h"
 #include "projections/fleet/host_renewals.h"
-#include "projections/lineage.h"
 #include "projections/removals.h"
-#include "schemas/feature_level.h"
 
 namespace api {
 namespace {
@@ -89,11 +87,8 @@ absl::StatusOr<Decision> DecideHostReport(const projections::NewReport& report, 
   }
   ASSIGN_OR_RETURN(const auto* reports, engine::ImageIn<projections::Reports>(context.view));
   Decision decision{NoContent()};
-  const std::uint32_t level = projections::LineageIn(context.view).newest().finished_level;
   decision.proposal.records =
-      GUARD("report.finished", level >= schemas::kRenewalLevel)
-          ? DraftReportOrRenewal(*reports, report, context.clock, context.footprint)
-          : std::vector{DraftHostReport(*reports, report, context.clock, context.footprint)};
+      DraftReportOrRenewal(*reports, report, context.clock, context.footprint);
   return decision;
 }
 

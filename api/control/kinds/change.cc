@@ -9,7 +9,6 @@
 #include "engine/base/status_message.h"
 #include "engine/base/text.h"
 #include "projections/kinds.h"
-#include "projections/lineage.h"
 #include "projections/resources/candidates.h"
 
 namespace api {
@@ -116,9 +115,7 @@ absl::StatusOr<KindChange> KindChange::Prepare(KindCatalog& catalog, const engin
                                                const std::string& kind,
                                                const KindDefinition* definition) {
   ASSIGN_OR_RETURN(const auto* stored, engine::ImageIn<projections::StoredKinds>(view));
-  KindChange change{.kind = kind,
-                    .prepared_on = stored->StateDigest(),
-                    .level_if_empty = catalog.store().engine().required_level()};
+  KindChange change{.kind = kind, .prepared_on = stored->StateDigest()};
   // The change is checked against this replica's file alone.
   if (const auto peers = catalog.peers(); !GUARD("kinds.same-files", peers->differing.empty())) {
     return absl::FailedPreconditionError("the replicas' configuration files differ in " +
@@ -153,13 +150,6 @@ absl::StatusOr<engine::Proposal> KindChange::Propose(const std::string& actor,
   ASSIGN_OR_RETURN(const auto* stored, engine::ImageIn<StoredKinds>(context.view));
   if (!GUARD("kinds.one-change", stored->StateDigest() == prepared_on)) {
     return PrepareAgainError();
-  }
-  const std::uint32_t level = context.view.tx == engine::Tx::kBeforeFirst
-                                  ? level_if_empty
-                                  : projections::LineageIn(context.view).newest().finished_level;
-  if (!GUARD("kinds.finished", level >= schemas::kKindsLevel)) {
-    return absl::FailedPreconditionError(
-        "an older release would ignore kinds in the journal; run `halo upgrade finish` first");
   }
   const auto* entry = stored->Find(kind);
   if (text == (entry == nullptr ? "" : schemas::Text(entry->table().definition()))) {

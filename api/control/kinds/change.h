@@ -28,7 +28,6 @@ struct KindChange {
   std::string parent_kind = {};
   std::string text = {};  // It is empty for a deletion.
   std::uint64_t prepared_on = 0;
-  std::uint32_t level_if_empty = 0;  // An empty store gets this level with its first write.
 };
 
 }  // namespace api

@@ -101,10 +101,6 @@ absl::Status KindSurvey::Survey() {
       NoteStopped(member.replica, peers);
       continue;
     }
-    if (member.replica.feature_level < schemas::kKindsLevel) {
-      peers.has_unknown_file = true;
-      continue;
-    }
     RETURN_IF_ERROR(Publish(heard->self, heard->pulse.life.epoch));
     if (!files_.contains(name)) {
       ASSIGN_OR_RETURN(const auto row,

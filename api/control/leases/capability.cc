@@ -17,8 +17,6 @@ namespace {
 constexpr std::size_t kMaxLeaseNames = 64;
 constexpr std::size_t kMaxLeaseHolderBytes = 255;
 constexpr std::size_t kMaxLeaseBodyBytes = 4096;
-// Replicas below this feature level ignore X-Halo-Fence.
-constexpr std::uint32_t kFenceLevel = 3;
 
 struct LeaseRequest {
   std::string lease;  // This is the engine's name.
@@ -56,16 +54,6 @@ absl::StatusOr<LeaseRequest> ReadLeaseRequest(const Call& call) {
     asked.term.holder_hash = ClientTerm::HashOfHolder(asked.lease, asked.holder);
   }
   return asked;
-}
-
-absl::StatusOr<bool> AllReplicasCheckFences(Store& store) {
-  if (store.finished_level() >= kFenceLevel) {
-    return true;
-  }
-  ASSIGN_OR_RETURN(const engine::ViewPtr view, store.main().coalescer().JoinAndWait());
-  // An empty store records its level only with its first write.
-  return (view->tx == engine::Tx::kBeforeFirst ? store.engine().required_level()
-                                               : store.finished_level()) >= kFenceLevel;
 }
 
 // The store never deletes a lease, so each name keeps one of its namespace's slots for good. The
@@ -131,12 +119,6 @@ absl::StatusOr<Response> RenewLease(Store& store, const Call& call, const LeaseR
 
 absl::StatusOr<Response> PutLease(Store& store, const Call& call) {
   ASSIGN_OR_RETURN(const LeaseRequest asked, ReadLeaseRequest(call));
-  ASSIGN_OR_RETURN(const bool is_finished, AllReplicasCheckFences(store));
-  // A 409 would tell the client to wait for its turn.
-  if (!GUARD("leases.finished", is_finished)) {
-    return ControlError(412,
-                        "an older release would ignore fences; run `halo upgrade finish` first");
-  }
   return asked.is_renewal ? RenewLease(store, call, asked) : TakeLease(store, call, asked);
 }
 

@@ -6,7 +6,6 @@
 
 #include "api/control/recovery/redo.h"
 #include "engine/base/guard.h"
-#include "projections/lineage.h"
 #include "projections/resources/conditions.h"
 #include "projections/resources/delayed_deletion.h"
 #include "projections/resources/facts.h"
@@ -184,8 +183,6 @@ absl::StatusOr<engine::Proposal> ProposeResourceAgain(const projections::LostWri
   ASSIGN_OR_RETURN(const auto* statuses, engine::ImageIn<projections::StatusesImage>(context.view));
   RETURN_IF_ERROR(rules.kinds == nullptr ? rules.spec_verdict : rules.kinds->CheckCurrent(context));
   RuleContext judge{rules.kinds->registry, *image, *statuses, context.clock, context.footprint};
-  judge.may_delay =
-      projections::LineageIn(context.view).newest().finished_level >= schemas::kKindsLevel;
   const ResourceState lost = projections::StateOf(*record);
   projections::TrackedResources resources(*image, context.footprint);
   const ResourceEntry* entry = resources.Find(lost.id);

@@ -178,7 +178,6 @@ components:
         postureMaxAgeSeconds: {type: integer, description: A device with an older report is not compliant.}
         requests: {$ref: '#/components/schemas/RequestSummary'}
         freezes: {type: array, items: {$ref: '#/components/schemas/FreezeSummary'}}
-        upgradeUnfinished: {type: boolean, description: It is there until `halo upgrade finish`.}
         expiringTokens:
           description: >-
             Admins get the valid service tokens that end within two weeks, the soonest first.

@@ -79,7 +79,7 @@ components:
     Replica:
       type: object
       additionalProperties: false
-      required: [name, self, live, featureLevel, lastHeartbeat, silentMs, missingStreams, lag]
+      required: [name, self, live, lastHeartbeat, silentMs, missingStreams, lag]
       properties:
         name: {type: string}
         self: {type: boolean, description: It gave this answer.}
@@ -87,14 +87,13 @@ components:
         unready: {type: boolean, description: It is live and lacks a stream that its release has.}
         version: {type: string}
         startedAt: {$ref: '#/components/schemas/Time'}
-        featureLevel: {type: integer}
         lastHeartbeat: {$ref: '#/components/schemas/Time'}
         silentMs: {type: integer}
         host: {type: string}
         leases:
           type: array
           items: {type: string}
-          description: Absent for older releases, and empty unless the replica is live.
+          description: Absent without a host, and empty unless the replica is live.
         missingStreams:
           type: array
           items: {type: string}

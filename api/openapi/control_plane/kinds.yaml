@@ -18,7 +18,7 @@ paths:
     put:
       operationId: putKind
       summary: Add or replace a kind in the journal
-      description: It needs an admin and a finished upgrade. Every replica obeys from its next request on.
+      description: It needs an admin. Every replica obeys from its next request on.
       parameters:
         - {name: kind, in: path, required: true, schema: {type: string}}
         - name: dryRun

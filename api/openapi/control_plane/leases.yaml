@@ -5,7 +5,7 @@ paths:
       summary: Take or renew a lease
       description: >-
         It needs the right to report. Each tenant and adapter has its own names. The answer is 409 if
-        the lease is held or the term has ended, 412 before a finished upgrade, and 422 for a 65th name.
+        the lease is held or the term has ended, and 422 for a 65th name.
       parameters:
         - {name: name, in: path, required: true, schema: {type: string, pattern: '^[a-z0-9.-]{1,63}$'}}
       requestBody:
@@ -19,7 +19,6 @@ paths:
         '401': {$ref: '#/components/responses/Error'}
         '403': {$ref: '#/components/responses/Error'}
         '409': {$ref: '#/components/responses/Error'}
-        '412': {$ref: '#/components/responses/Error'}
         '422': {$ref: '#/components/responses/Error'}
         '503': {$ref: '#/components/responses/Error'}
         default: {$ref: '#/components/responses/Error'}

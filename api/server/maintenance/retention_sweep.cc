@@ -224,7 +224,7 @@ absl::Status RetentionSweep::Run(const GoOn& go_on) {
     last_success_seconds_ = engine::SystemClock().Now().micros / 1'000'000;
   } else if (absl::IsOutOfRange(status)) {
     held_ = Hold::kClock;
-  } else if (held_ != Hold::kOlderRelease && go_on()) {
+  } else if (go_on()) {
     ++errors_;
   }
   return status;
@@ -251,14 +251,7 @@ absl::Status RetentionSweep::CheckMayRemove() {
   if (!GUARD("retention.same-history", history_changes_ == store_.runtime().history_changes())) {
     return absl::UnavailableError("the store's history has changed during the sweep");
   }
-  // The level is only as recent as the last heartbeat.
-  RETURN_IF_ERROR(store_.heartbeat().CanWrite(std::chrono::seconds(5)));
-  if (GUARD("retention.older-release", store_.feature_level() >= schemas::kRecoveryLevel)) {
-    return absl::OkStatus();
-  }
-  held_ = Hold::kOlderRelease;
-  return absl::FailedPreconditionError(
-      "a replica of an older release was alive within the last minute");
+  return absl::OkStatus();
 }
 
 absl::Status RetentionSweep::RemoveRecords(engine::Timestamp now, const GoOn& go_on) {
@@ -317,10 +310,8 @@ void RetentionSweep::AddMetrics(Samples& samples) const {
                     "Devices, hosts, requests and audit entries that this process removed.",
                     removed_.at(kind).load(), {{"kind", kKindNames.at(kind)}});
   }
-  for (const auto& [hold, name] : {std::pair{Hold::kOlderRelease, "older_release"},
-                                   {Hold::kSink, "sink"},
-                                   {Hold::kSignature, "signature"},
-                                   {Hold::kClock, "clock"}}) {
+  for (const auto& [hold, name] :
+       {std::pair{Hold::kSink, "sink"}, {Hold::kSignature, "signature"}, {Hold::kClock, "clock"}}) {
     samples.Gauge("halo_retention_held", "1 if the last sweep kept data that was due.",
                   held_ == hold, {{"reason", name}});
   }

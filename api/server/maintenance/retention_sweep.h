@@ -29,9 +29,8 @@ class RetentionSweep {
   // Sweeps once, by the trusted clock, and asks `go_on` between transactions. It removes the rows
   // of the audit's last cut and then records the next cut, so each takes two sweeps. Blocks.
   //
-  // Fails with kFailedPrecondition while an older release is alive, with kOutOfRange while it waits
-  // for the clock, with kDataLoss for damage, and as the store does. What was done until then
-  // stays.
+  // Fails with kOutOfRange while it waits for the clock, with kDataLoss for damage, and as the
+  // store does. What was done until then stays.
   absl::Status Run(const GoOn& go_on);
 
   // Clears what the last sweep waited for, because another replica sweeps now.
@@ -40,12 +39,12 @@ class RetentionSweep {
 
  private:
   enum Kind : std::size_t { kDevices, kFleetReports, kRequests, kAuditEntries, kKinds };
-  enum class Hold { kNone, kOlderRelease, kSink, kSignature, kClock };
+  enum class Hold { kNone, kSink, kSignature, kClock };
   struct Candidate;
   struct Plan;
 
   absl::Status Sweep(const GoOn& go_on);
-  // Fails if an older release is alive, or if the store's history has changed during this sweep.
+  // Fails if the store's history has changed during this sweep.
   absl::Status CheckMayRemove();
   absl::Status RemoveRecords(engine::Timestamp now, const GoOn& go_on);
   // Commits one transaction, and returns how many of `candidates` it has dealt with.

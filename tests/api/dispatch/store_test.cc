@@ -426,18 +426,6 @@ TEST(ReadinessTest, AStreamThatIsRebuiltIsNotReadyUntilItIsWhole) {
   EXPECT_TRUE(BecomesStatus(readiness, "ok"));
 }
 
-TEST(StoreTest, WritersAreToldWhatEveryReplicaCanRead) {
-  HookedEngine engine;
-  ASSERT_OK(engine.presence().Beat({"older", {}, 1, {}}, support::Soon()));
-  StoreOptions options = Quiet();
-  options.heartbeat.feature_level = 7;
-  ASSERT_OK_AND_ASSIGN(const auto store, Store::Open(engine, projections::MainProjections(),
-                                                     projections::AuditProjections(), options));
-  store->heartbeat().WaitForFirst(support::Soon());
-  EXPECT_EQ(store->feature_level(), 1U);
-  EXPECT_EQ(store->heartbeat().counters().replicas, 2U);
-}
-
 TEST(ReadinessTest, AStoppedStreamIsNotReady) {
   HookedEngine engine;
   support::AppendOne(engine.journal(), schemas::kKillSwitchStream, "", "first");

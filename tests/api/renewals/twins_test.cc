@@ -44,11 +44,8 @@ struct Twin {
     engine::Position statuses;
   };
 
-  Twin(support::WallClock& clock, bool is_finished)
-      : store(engine::memory::Open(schemas::Streams(), clock)) {
-    if (!is_finished) {
-      feed_test::Writer(store->journal()).Write(1, 0);  // Only an empty store begins finished.
-    }
+  Twin(support::WallClock& clock, bool stores_renewals)
+      : renews(stores_renewals), store(engine::memory::Open(schemas::Streams(), clock)) {
     Restart();
   }
 
@@ -56,6 +53,7 @@ struct Twin {
     server.reset();
     api::ServerOptions options;
     options.drain_grace = {};
+    options.of<api::ResourcesCapability>().renews_reports = renews;
     options.of<api::CredentialsCapability>().tokens = *api::AdminTokens::Parse("ops:token");
     options.of<api::MaintenanceCapability>().compaction.retentions = {};
     options.of<api::FleetCapability>().fleet_token_hash = engine::ToHex(engine::Sha256Of("token"));
@@ -116,6 +114,7 @@ struct Twin {
     return rows;
   }
 
+  const bool renews;
   std::optional<SqlCopies> copies;
   std::unique_ptr<engine::Engine> store;
   std::unique_ptr<api::Server> server;
@@ -293,8 +292,8 @@ class RenewalTwinsTest : public testing::Test {
 
   const std::string first_ = kClusters + "/<first>";
   support::WallClock clock_{{engine::SystemClock().Now().micros - 3'600'000'000}};
-  Twin whole_{clock_, /*is_finished=*/false};
-  Twin renewing_{clock_, /*is_finished=*/true};
+  Twin whole_{clock_, /*stores_renewals=*/false};
+  Twin renewing_{clock_, /*stores_renewals=*/true};
 };
 
 TEST_F(RenewalTwinsTest, RandomRequestsGetTheSameAnswersEventsAndEarlierStates) {
@@ -347,44 +346,39 @@ TEST_F(RenewalTwinsTest, RandomRequestsGetTheSameAnswersEventsAndEarlierStates) 
   }
 }
 
-TEST_F(RenewalTwinsTest, OnlyAFinishedStoreGetsRenewals) {
+TEST_F(RenewalTwinsTest, RepeatedReportsAreStoredAsRenewals) {
   ReportAll(first_);
   ReportAll(first_);
   EXPECT_EQ(whole_.CountRenewals(), 0);
   EXPECT_EQ(renewing_.CountRenewals(), 4);
 }
 
-TEST_F(RenewalTwinsTest, OnlyAFinishedStoreGetsRenewalsOfHosts) {
+TEST_F(RenewalTwinsTest, RepeatedReportsOfHostsAreStoredAsRenewals) {
   for (int i = 0; i < 3; ++i) {
     Write("POST", "/api/v1/fleet/report", R"({"hostname":"h","time":")" + TimeIn(-5) + "\"}");
-    Compare("GET", "/api/v1/fleet");
   }
-  const std::string records = "/api/v1/streams/reports/records";
-  const auto has_renewal = testing::HasSubstr(R"("repeats":[{"report":0,)");
-  EXPECT_THAT(renewing_.Send("GET", records).body, has_renewal);
-  EXPECT_THAT(whole_.Send("GET", records).body, testing::Not(has_renewal));
+  EXPECT_THAT(renewing_.Send("GET", "/api/v1/streams/reports/records").body,
+              testing::HasSubstr(R"("repeats":[{"report":0,)"));
 }
 
-TEST_F(RenewalTwinsTest, OnlyAFinishedStoreCompressesStoredResponses) {
-  for (const Twin* twin : {&whole_, &renewing_}) {
-    std::string key;
-    const auto create = [&](const std::string& body) {
-      const auto request = dispatch_test::MakeRequest(
-          "POST", kClusters, {{"Authorization", "Bearer token"}, {"Idempotency-Key", "k"}}, body);
-      key = api::RetryKeyOf(*request, {"ops", true}).value().value().key;
-      dispatch_test::Slot slot;
-      twin->server->router().Dispatch(request, slot.MakeResponder());
-      return slot.Wait();
-    };
-    const api::Response first = create(R"({"kind":"Cluster","name":"kept","spec":{"a":1,"b":2}})");
-    ASSERT_EQ(first.status, 201);
-    EXPECT_EQ(create(R"({"spec": {"b": 2, "a": 1}, "name": "kept", "kind": "Cluster"})").body,
-              first.body);
-    EXPECT_EQ(create(R"({"kind":"Cluster","name":"kept","spec":{"a":1,"b":3}})").status, 422);
-    ASSERT_OK_AND_ASSIGN(const auto transaction, twin->store->journal().Begin(support::Soon()));
-    ASSERT_OK_AND_ASSIGN(const auto state, transaction->Read({.answers = {key}}));
-    EXPECT_EQ(state.answers.at(0).answer.size() < first.body.size() / 2, twin == &renewing_);
-  }
+TEST_F(RenewalTwinsTest, StoredResponsesAreCompressed) {
+  std::string key;
+  const auto create = [&](const std::string& body) {
+    const auto request = dispatch_test::MakeRequest(
+        "POST", kClusters, {{"Authorization", "Bearer token"}, {"Idempotency-Key", "k"}}, body);
+    key = api::RetryKeyOf(*request, {"ops", true}).value().value().key;
+    dispatch_test::Slot slot;
+    renewing_.server->router().Dispatch(request, slot.MakeResponder());
+    return slot.Wait();
+  };
+  const api::Response first = create(R"({"kind":"Cluster","name":"kept","spec":{"a":1,"b":2}})");
+  ASSERT_EQ(first.status, 201);
+  EXPECT_EQ(create(R"({"spec": {"b": 2, "a": 1}, "name": "kept", "kind": "Cluster"})").body,
+            first.body);
+  EXPECT_EQ(create(R"({"kind":"Cluster","name":"kept","spec":{"a":1,"b":3}})").status, 422);
+  ASSERT_OK_AND_ASSIGN(const auto transaction, renewing_.store->journal().Begin(support::Soon()));
+  ASSERT_OK_AND_ASSIGN(const auto state, transaction->Read({.answers = {key}}));
+  EXPECT_LT(state.answers.at(0).answer.size(), first.body.size() / 2);
 }
 
 TEST_F(RenewalTwinsTest, ARenewalChangesTheTag) {

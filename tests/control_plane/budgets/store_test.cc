@@ -47,25 +47,5 @@ TEST_P(BudgetDatabaseTest, AReplicasClockDoesNotMatter) {
   EXPECT_EQ(Spent(Check(a())), "user:al=6 org=6");
 }
 
-TEST_P(BudgetDatabaseTest, AServerRunsOnSchema2AndFindsTheTablesWithoutARestart) {
-  Sql("drop table halo_budget_buckets, halo_budget_batches, halo_budget_reservations;"
-      "delete from halo_schema_migrations where version = 3");
-  Start();
-  Enroll();
-  EXPECT_EQ(Use(a(), "one").Said(), "503 budget store unavailable");
-  EXPECT_EQ(Check(a()).Said(), "503 budget store unavailable");
-  EXPECT_TRUE(Eventually([&] { return a().Get("/readyz").status == 200; }));
-  EXPECT_TRUE(Eventually([&] {
-    const support::Process& server = a().server->process();
-    return (server.Stdout() + server.Stderr()).find("`halo-server migrate`") != std::string::npos;
-  }));
-  Must(support::RunToSuccess(
-      {.argv = {support::Program("halo-server"), "migrate", "--grant-to=halo_app",
-                "--database-url-file=" + Write("owner", store->owner_url())}},
-      engine::Deadline::Infinite()));
-  EXPECT_EQ(Use(a(), "one").At("/duplicate"), "false");
-  EXPECT_EQ(Sql("select min_binary_schema from halo_schema_migrations where version = 3"), "2");
-}
-
 }  // namespace
 }  // namespace plane

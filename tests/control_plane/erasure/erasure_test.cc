@@ -4,7 +4,6 @@
 
 #include "engine/base/bytes.h"
 #include "engine/file/file.h"
-#include "schemas/feature_level.h"
 #include "tests/control_plane/clocks.h"
 #include "tests/control_plane/erasure/fixture.h"
 #include "tests/control_plane/scim/calls.h"
@@ -236,26 +235,6 @@ TEST_P(ErasureOnPostgresTest, AnotherReplicaFinishesWhatACrashInterrupted) {
   Start();
   EXPECT_TRUE(BecomesClean(a())) << testing::PrintToString(Traces());
   ExpectRefusals(a());
-}
-
-TEST_P(ErasureOnPostgresTest, ItIsRefusedWhileAnOlderReleaseIsAlive) {
-  Start();
-  const std::string confirm = AskForErasure();
-  const auto becomes_level = [this](const std::string& level) {
-    return Eventually([&] {
-      return a().Get("/metrics").body.find("\nhalo_feature_level " + level) != std::string::npos;
-    });
-  };
-  Must(support::Sql(store->owner_url(),
-                    "insert into halo_heartbeat select 'old', now(), now(), 1, "
-                    "'{}', '{}', '{}', '{}'"));
-  ASSERT_TRUE(becomes_level("1"));
-  EXPECT_THAT(a().Post(kEraseRoute, kAliceOrder).Said(), HasSubstr("409 a replica of an older"));
-  EXPECT_THAT(a().Post(confirm, kAliceOrder, As(kCarol)).Said(), HasSubstr("409 a replica of"));
-  EXPECT_EQ(a().Get("/api/v1/me", Session(kAlice)).status, 200);
-  Must(support::Sql(store->owner_url(), "delete from halo_heartbeat where replica = 'old'"));
-  ASSERT_TRUE(becomes_level(std::to_string(schemas::kFeatureLevel)));
-  EXPECT_EQ(a().Post(confirm, kAliceOrder, As(kCarol)).Said(), "200");
 }
 
 class ErasureOnFilesTest : public ErasureTest {};

@@ -22,33 +22,22 @@ class KindChangeTest : public testing::Test {
   api::KindChange Prepare(const api::KindDefinition* definition) {
     return Must(api::KindChange::Prepare(catalog_, *store_->main().Last(), "Database", definition));
   }
-  void FinishUpgrade() {
-    Must(Commit([](const auto&) {
-      return engine::Proposal{.records = {},
-                              .audit = engine::AuditDraft{"ann", "upgrade.finish", ""},
-                              .audits_alone = true,
-                              .finishes_level = schemas::kKindsLevel};
-    }));
-  }
 
-  dispatch_test::HookedEngine engine_;  // Its store begins unfinished.
+  dispatch_test::HookedEngine engine_;
   const std::unique_ptr<api::Store> store_ = Must(api::Store::Open(
       engine_, projections::MainProjections(), projections::AuditProjections(), {}));
   api::KindCatalog catalog_{*store_, {projections::Registry::Stock()}};
   const api::KindDefinition database_ = Must(api::KindDefinition::Parse(Database(MaxSize(1))));
 };
 
-TEST_F(KindChangeTest, NeedsAFinishedUpgradeAndTheKindsThatItWasCheckedAgainst) {
+TEST_F(KindChangeTest, NeedsTheKindsThatItWasCheckedAgainst) {
   const api::KindChange change = Prepare(&database_);
-  EXPECT_TRUE(absl::IsFailedPrecondition(Apply(change)));
-  FinishUpgrade();
   Must(Apply(change));
   EXPECT_EQ(Apply(change), api::PrepareAgainError());
   EXPECT_NE(catalog_.NewestNames()->registry.FindPlural("databases"), nullptr);
 }
 
 TEST_F(KindChangeTest, ADeletionAndACreateConflictInEitherOrder) {
-  FinishUpgrade();
   Must(Apply(Prepare(&database_)));
   const engine::ViewPtr view = store_->main().Last();
   const api::KindsPtr kinds = Must(catalog_.Load(*view));

@@ -82,37 +82,8 @@ class RetentionReplicasTest : public RetentionServedTest {
       return a().Get("/api/v1/audit/sinks").At("/sinks/0/cursor/seq") == std::to_string(seq);
     });
   }
-
-  void SetOlderReplica(bool is_alive) {
-    Must(support::Sql(store->owner_url(),
-                      is_alive ? "insert into halo_heartbeat values ('old', now(), "
-                                 "pg_postmaster_start_time(), 1, '{}', '{}', '{}', '{}')"
-                               : "delete from halo_heartbeat where replica = 'old'"));
-    const std::uint64_t beats = replica().heartbeat().counters().beats;
-    ASSERT_TRUE(Eventually([&] { return replica().heartbeat().counters().beats > beats + 1; }));
-  }
 };
 ON_STORES(RetentionReplicasTest, "Postgres");
-
-TEST_P(RetentionReplicasTest, NothingIsRemovedWhileAnOlderReleaseIsAlive) {
-  const api::RetentionOptions options{.devices = kRetentionMonth, .audit = kRetentionMonth};
-  Open();
-  AppendAged(3, kRetentionOverdue);
-  AppendAged(1, {});
-  PutDevice("expired", Ago(kRetentionOverdue));
-  PutReports({"device:expired"}, Ago(kRetentionOverdue));
-  const std::string before = Shell("halo journal streams $STORE");
-  SetOlderReplica(true);
-  ASSERT_THAT(Sweep(options).ToString(), HasSubstr("older release"));
-  EXPECT_EQ(Shell("halo journal streams $STORE"), before);
-
-  SetOlderReplica(false);
-  Must(Sweep(options));
-  EXPECT_EQ(FirstKept(), 4U);
-  SetOlderReplica(true);
-  EXPECT_FALSE(Sweep(options).ok());
-  EXPECT_EQ(AuditFloor(), 0U);
-}
 
 TEST_P(RetentionReplicasTest, TheCutWaitsForTheSinkOfAnotherReplica) {
   api::RetentionOptions options{.audit = kRetentionMonth};

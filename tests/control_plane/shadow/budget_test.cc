@@ -65,13 +65,9 @@ TEST_P(ShadowDatabaseTest, KC25NothingIsSentWhileTheDatabaseIsAway) {
   EXPECT_TRUE(Eventually([&] { return worker.Post() == "202"; }));
 }
 
-TEST_P(ShadowDatabaseTest, OnlyHaloShadowNeedsItsMigration) {
-  Query(
-      "drop table halo_shadow_budgets, halo_shadow_jobs, halo_shadow_pairs;"
-      "delete from halo_schema_migrations where version = 4");
-  Start({"HALO_SHADOW_TOKEN=ignored"});
-  EXPECT_EQ(a().Post("/api/v1/launch/laptop", "", As(kAlice)).status, 200);
-  EXPECT_THAT(Shell("halo-shadow"), HasSubstr("error: the database has no tables for halo-shadow"));
+TEST_P(ShadowDatabaseTest, RefusesAnUnmigratedDatabaseUnlessItMayMigrate) {
+  Query("delete from halo_schema_migrations where version = 8");
+  EXPECT_THAT(Shell("halo-shadow"), HasSubstr("is missing; run `halo-server migrate`"));
   Write("database", store->owner_url());
   EXPECT_EQ(Serve("-auto-migrate").Post(), "202");
 }

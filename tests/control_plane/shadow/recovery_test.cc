@@ -89,7 +89,7 @@ std::unique_ptr<api::shadow::ShadowStore> ShadowStoreAt(const std::string& url,
                                                         const char* key_id = "") {
   engine::postgres::Options options;
   options.url = url;
-  auto database = Must(engine::postgres::OpenSqlPool(options, api::shadow::kPairsTable));
+  auto database = Must(engine::postgres::OpenSqlPool(options));
   return Must(api::shadow::OpenPostgresStore(std::move(database), "default", key_id));
 }
 

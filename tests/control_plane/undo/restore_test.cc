@@ -1,12 +1,8 @@
 // Revert and restore.
 
 #include <absl/strings/str_format.h>
-#include <flatbuffers/idl.h>
-#include <flatbuffers/reflection.h>
 
-#include "api/common/text_file.h"
 #include "engine/base/bytes.h"
-#include "schemas/codec.h"
 #include "tests/control_plane/undo/fixture.h"
 
 namespace undo_cases {
@@ -205,58 +201,6 @@ TEST_P(UndoTest, AChildKindKeepsThePathRestore) {
   Delete(backup);
   EXPECT_THAT(Sh("halo restore backup nightly --yes"),
               AllOf(StartsWith("0 "), HasSubstr("+ restore/monday\n")));
-}
-
-class UndoBesideTest : public UndoTest {};
-ON_STORES(UndoBesideTest, "Postgres");
-
-// The schema beside this file has the tables as release 0.3.0 reads them.
-TEST_P(UndoBesideTest, AnOlderReleaseReadsEveryRecord) {
-  Serve();
-  Must(support::Sql(store->owner_url(),
-                    "insert into halo_heartbeat values ('older', now(), now(), "
-                    "1, '{}', '{}', '{}', '{}')"));
-  ASSERT_TRUE(plane::Eventually([&] {
-    return a().Get("/metrics").body.find("\nhalo_feature_level 1\n") != std::string::npos;
-  }));
-  const Answer cluster = Make("Cluster", "prod");
-  Make("Note", "n", &cluster);
-  const std::string since = NextTx();
-  const HttpHeaders script = By(kScript, "one", {{"X-Halo-Reason", "why"}});
-  Patch(cluster, R"("spec":{"size":1})", script);
-  Send("POST", cluster.At("/href") + "/revert", R"({"generation":1})", script);
-  Delete(cluster, script);
-  EXPECT_EQ(Restore(cluster, script).status, 200);
-  Delete(cluster, script);
-  EXPECT_EQ(Undo(since).Count("/changes"), 2);
-
-  flatbuffers::Parser released;
-  const std::string text =
-      Must(api::ReadTextFile(HALO_SOURCE_ROOT "/tests/control_plane/undo/resource_0.3.0.fbs"));
-  ASSERT_TRUE(released.Parse(text.c_str()));
-  released.Serialize();
-  const reflection::Schema& schema = *reflection::GetSchema(released.builder_.GetBufferPointer());
-  const auto rows = Must(support::Sql(
-      store->owner_url(),
-      "select encode(record, 'hex'), position, coalesce(previous, 0), flags, encode(key, 'hex') "
-      "from halo_journal where stream_id = 3 order by position"));
-  EXPECT_EQ(rows.size(), 12U);
-  std::map<std::string, std::string> newest;
-  for (const auto& row : rows) {
-    const engine::Payload payload(engine::FromHex(row[0]).value());
-    const schemas::Envelope& envelope = *schemas::GetEnvelope(payload.view().data());
-    const bool is_tombstone = row[3] == "1";
-    EXPECT_EQ(envelope.tag(),
-              is_tombstone ? schemas::Tag::kResourceTombstone : schemas::Tag::kResource);
-    const auto& table = *schema.objects()->LookupByKey(is_tombstone ? "schemas.ResourceTombstone"
-                                                                    : "schemas.Resource");
-    EXPECT_TRUE(
-        flatbuffers::Verify(schema, table, envelope.body()->data(), envelope.body()->size()));
-    // Its compaction removes the row that `previous` names, which must not be a tombstone.
-    std::string& previous = newest.emplace(row[4], "0").first->second;
-    EXPECT_EQ(row[2], previous);
-    previous = is_tombstone ? "0" : row[1];
-  }
 }
 
 }  // namespace

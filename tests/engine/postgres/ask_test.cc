@@ -131,16 +131,12 @@ TEST_F(AskTest, ADirectConnectionDoesNotTrustTheSnapshotOfAnother) {
 TEST_F(AskTest, AReaderThatIsFarBehindGetsRowsUnlessItDeclinesThem) {
   Run("insert into halo_journal select 2, n, n, null, null, 0, now(), 0, 0, 'x'"
       " from generate_series(1, 1001) n");
-  for (const bool has_routines : {true, false}) {
-    const News declined = AskAndWait(FromTheStart()).value();
-    EXPECT_FALSE(declined.complete) << has_routines;
-    EXPECT_TRUE(declined.rows.empty());
-    EXPECT_EQ(Answer(*journal().AskAfter(FromTheStart())).value().rows.size(), 1001U);
-    EXPECT_EQ(journal().ReadAfter(FromTheStart(), Soon()).value().rows.size(), 1001U);
-    EXPECT_EQ(AskAndWait({{support::kEvents, Position{2}}}).value().rows.size(), 999U);
-    Run("drop function if exists halo_catch_up");
-    OpenAgain();
-  }
+  const News declined = AskAndWait(FromTheStart()).value();
+  EXPECT_FALSE(declined.complete);
+  EXPECT_TRUE(declined.rows.empty());
+  EXPECT_EQ(Answer(*journal().AskAfter(FromTheStart())).value().rows.size(), 1001U);
+  EXPECT_EQ(journal().ReadAfter(FromTheStart(), Soon()).value().rows.size(), 1001U);
+  EXPECT_EQ(AskAndWait({{support::kEvents, Position{2}}}).value().rows.size(), 999U);
 }
 
 TEST_P(AskEitherWayTest, AStreamThatWasCompactedPastTheCursorIsDeclinedWithOrWithoutAGap) {

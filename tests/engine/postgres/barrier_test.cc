@@ -1,11 +1,9 @@
-// tests/deploy runs the older releases themselves. Here a session sends what they send.
+// tests/deploy runs the preceding release itself. Here a session sends what older releases send.
 
 #include "engine/postgres/barrier.h"
 
 #include <future>
 
-#include "engine/lineage.h"
-#include "engine/postgres/loader.h"
 #include "engine/postgres/schema.h"
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/pgbouncer.h"
@@ -15,6 +13,10 @@
 namespace engine::inline halo::postgres {
 namespace {
 
+// These are the schemas that releases 0.4.0 and 0.6.0 know.
+constexpr int kOlderSchema = 5;
+constexpr int kPrecedingSchema = 7;
+
 constexpr char kUnlockedInsert[] =
     "insert into halo_journal select 99, count(*) + 1, 1, null, null, 0, now(), 0, 0, 'x'"
     " from halo_journal";
@@ -22,92 +24,119 @@ const std::string kOlderAppend = std::string(kLockTheJournal) + ";" + kUnlockedI
 const std::string kOlderBeat =
     "insert into halo_heartbeat values ('old', now(), now(), 2, '{}', '{}', '{}', '{}')"
     " on conflict (replica) do update set at = excluded.at";
+const std::string kAsPreceding = "set local halo.feature_level = 3;";
+constexpr char kWritesRefused[] = "25006";
 
 class BarrierTest : public PostgresTest {
  protected:
   void SetUp() override {
-    UseCluster(support::SharedCluster(), 5);
+    UseCluster(support::SharedCluster(), kOlderSchema);
     ASSERT_OK(support::SharedCluster().CreateRole("halo_app"));
-    ASSERT_OK(MigrateTo(MigrationsUpTo(5), OptionsFor(url()), "halo_app"));
+    ASSERT_OK(MigrateTo(MigrationsUpTo(kOlderSchema), OptionsFor(url()), "halo_app"));
   }
 
   std::string AsServer() const { return support::WithRole(url(), "halo_app"); }
 
-  bool OlderReleaseStarts() {
+  bool ReleaseStarts(int known_schema) {
     std::vector<AppliedMigration> applied;
     const support::Rows rows = support::Sql(url(), "table halo_schema_migrations").value();
     for (const auto& row : rows) {
       applied.push_back({std::stoi(row[0]), row[1], std::stoi(row[2])});
     }
-    return CheckApplied(MigrationsUpTo(5), applied).ok();
+    return CheckApplied(MigrationsUpTo(known_schema), applied).ok();
+  }
+
+  // Expects that `refuse` keeps a release out only once its open `write` has committed.
+  void ExpectWaitFor(const std::string& write, int known_schema,
+                     const std::function<absl::Status()>& refuse) {
+    support::Session older(url());
+    ASSERT_TRUE(older.Run("begin;" + write).ok);
+    auto refused = std::async(std::launch::async, refuse);
+    EXPECT_TRUE(
+        support::WaitFor([&] { return HasLockWaiter() || !ReleaseStarts(known_schema); }, Soon()));
+    EXPECT_TRUE(ReleaseStarts(known_schema));
+    older.Run("commit");
+    EXPECT_OK(refused.get());
+    EXPECT_FALSE(ReleaseStarts(known_schema));
   }
 };
 
-TEST_F(BarrierTest, StopsAnOlderReleaseThatSharesThePoolersSession) {
+TEST_F(BarrierTest, MigrationStopsOlderReleasesButNotThePrecedingOne) {
+  ASSERT_OK(Migrate(OptionsFor(url())));
+  support::Session older(AsServer(), url());
+  EXPECT_FALSE(ReleaseStarts(kOlderSchema));
+  EXPECT_EQ(older.Run(kOlderAppend).sqlstate, kWritesRefused);
+  EXPECT_EQ(older.Run(kOlderBeat).sqlstate, kWritesRefused);
+  EXPECT_TRUE(older.Run(kUnlockedInsert).ok) << "a restore passes";
+  EXPECT_TRUE(ReleaseStarts(kPrecedingSchema));
+  EXPECT_TRUE(older.Run(kAsPreceding + kOlderAppend).ok);
+}
+
+TEST_F(BarrierTest, MigrationWaitsForWhatAnOlderReleaseHasBegun) {
+  for (const std::string& write : {kOlderAppend, kOlderBeat}) {
+    UseCluster(support::SharedCluster(), kPrecedingSchema);
+    ExpectWaitFor(write, kOlderSchema, [this] { return Migrate(OptionsFor(url())).status(); });
+  }
+}
+
+TEST_F(BarrierTest, StopsEveryWriteOfThePrecedingReleaseInAPoolersSession) {
   ASSERT_OK(Migrate(OptionsFor(url())));
   Run("alter database " + Value("select current_database()") +
       " set session_replication_role = replica");
   const auto pooler = support::PgBouncer::Start(support::SharedCluster(), {.pool_size = 1}).value();
   const auto ours = Open(support::Streams(), OptionsFor(pooler->Through(AsServer()))).value();
-  support::Session older(pooler->Through(AsServer()), url());
-  ASSERT_OK(ours->RequireLevel(0, Soon()));
-  EXPECT_EQ(ours->required_level(), 0U);
-  EXPECT_TRUE(OlderReleaseStarts() && older.Run(kOlderAppend).ok && older.Run(kOlderBeat).ok);
-  Run("delete from halo_heartbeat");
+  support::Session preceding(pooler->Through(AsServer()), url());
+  const auto expect_writes_to_give = [&](const char* sqlstate) {
+    for (const char* write :
+         {kOlderAppend.c_str(), "delete from halo_journal where false",
+          "update halo_streams set floor = floor", "delete from halo_idempotency",
+          "update halo_leases set token = token", "delete from halo_kv",
+          "insert into halo_beats select * from halo_beats where false"}) {
+      EXPECT_EQ(preceding.Run(kAsPreceding + write).sqlstate, sqlstate) << write;
+    }
+  };
+  expect_writes_to_give("");
 
   for (int repeat = 0; repeat < 2; ++repeat) {
-    ASSERT_OK(ours->RequireLevel(kLineageLevel, Soon()));
-    EXPECT_EQ(ours->required_level(), kLineageLevel);
+    ASSERT_OK(ours->RaiseBarrier(Soon()));
     support::AppendOne(ours->journal(), support::kEvents, "", "new");
-    EXPECT_OK(ours->presence().Beat({"new", {}, kLineageLevel, {}}, Soon()));
-    EXPECT_FALSE(OlderReleaseStarts());
-    EXPECT_EQ(older.Run(kOlderAppend).sqlstate, "25006");
-    EXPECT_EQ(older.Run(kOlderBeat).sqlstate, "25006");
+    EXPECT_OK(ours->presence().Beat({"new", {}, {}}, Soon()));
+    EXPECT_FALSE(ReleaseStarts(kPrecedingSchema));
+    expect_writes_to_give(kWritesRefused);
   }
-  EXPECT_TRUE(older.Run(kUnlockedInsert).ok) << "a restore passes";
+  EXPECT_TRUE(preceding.Run(std::string(kUnlockedInsert) + "; delete from halo_kv").ok)
+      << "a restore and a person pass";
 }
 
-TEST_F(BarrierTest, WaitsForWhatAnOlderReleaseHasBegun) {
+TEST_F(BarrierTest, WaitsForAnAppendThatThePrecedingReleaseHasBegun) {
   ASSERT_OK(Migrate(OptionsFor(url())));
   Engine& ours = engine();
-  for (const std::string& write : {kOlderAppend, kOlderBeat}) {
-    Run(SetBarrierSql(0).sql);
-    support::Session older(url());
-    ASSERT_TRUE(older.Run("begin;" + write).ok);
-    auto raised = std::async([&] { return ours.RequireLevel(kLineageLevel, Soon()); });
-    EXPECT_TRUE(support::WaitFor([&] { return HasLockWaiter() || !OlderReleaseStarts(); }, Soon()));
-    EXPECT_TRUE(OlderReleaseStarts());
-    older.Run("commit");
-    EXPECT_OK(raised.get());
-  }
+  ExpectWaitFor(kAsPreceding + kOlderAppend, kPrecedingSchema,
+                [&ours] { return ours.RaiseBarrier(Soon()); });
 }
 
-TEST_F(BarrierTest, NamesTheMissingMigrationOrRight) {
-  const auto needs_migrate = support::StatusIs(absl::StatusCode::kFailedPrecondition,
-                                               testing::HasSubstr("postgres::Migrate"));
-  const auto ours = Open(support::Streams(), OptionsFor(AsServer())).value();
-  EXPECT_THAT(ours->RequireLevel(0, Soon()), needs_migrate);
-  EXPECT_THAT(ours->RequireLevel(kLineageLevel, Soon()), needs_migrate);
+TEST_F(BarrierTest, OnlyAnEngineThatRaisedItRaisesItAgainAfterARestore) {
   ASSERT_OK(Migrate(OptionsFor(url())));
-  Run("revoke update on halo_schema_migrations from halo_app");
-  EXPECT_THAT(ours->RequireLevel(kLineageLevel, Soon()), needs_migrate);
-  ASSERT_OK(Migrate(OptionsFor(url()), "halo_app"));
-  EXPECT_FALSE(ours->RequireLevel(kLineageLevel + 1, Soon()).ok());
-  EXPECT_TRUE(OlderReleaseStarts());
-  EXPECT_OK(ours->RequireLevel(kLineageLevel, Soon()));
+  const auto server = Open(support::Streams(), OptionsFor(url())).value();
+  ASSERT_OK(engine().RaiseBarrier(Soon()));
+  Run("delete from halo_schema_migrations where version = 8");
+  ASSERT_OK(Migrate(OptionsFor(url())));
+  ASSERT_OK(server->presence().Beat({"server", {}, {}}, Soon()));
+  EXPECT_TRUE(ReleaseStarts(kPrecedingSchema));
+  ASSERT_OK(engine().presence().Beat({"program", {}, {}}, Soon()));
+  EXPECT_FALSE(ReleaseStarts(kPrecedingSchema));
 }
 
-TEST_F(BarrierTest, ANewDatabaseHasItUntilALoadLiftsIt) {
-  UseCluster(support::SharedCluster());
+TEST_F(BarrierTest, NamesTheMissingRight) {
+  ASSERT_OK(Migrate(OptionsFor(url())));
+  const auto ours = Open(support::Streams(), OptionsFor(AsServer())).value();
+  Run("revoke update on halo_schema_migrations from halo_app");
+  EXPECT_THAT(ours->RaiseBarrier(Soon()),
+              support::StatusIs(absl::StatusCode::kPermissionDenied,
+                                testing::HasSubstr("postgres::Migrate(options, ROLE)")));
+  EXPECT_TRUE(ReleaseStarts(kPrecedingSchema));
   ASSERT_OK(Migrate(OptionsFor(url()), "halo_app"));
-  EXPECT_EQ(engine().required_level(), kLineageLevel);
-  for (const bool commits : {false, true}) {
-    const auto loader = BeginLoad(support::Streams(), OptionsFor(AsServer())).value();
-    EXPECT_EQ(loader->required_level(), kLineageLevel);
-    ASSERT_OK(loader->SetRequiredLevel(0));
-    ASSERT_OK(commits ? loader->Commit() : absl::OkStatus());
-    EXPECT_EQ(OlderReleaseStarts(), commits);
-  }
+  EXPECT_OK(ours->RaiseBarrier(Soon()));
 }
 
 }  // namespace

@@ -84,7 +84,7 @@ TEST_F(ExposureTest, AHostThatHidesOtherTenantsStillMigratesAndServes) {
   Run("revoke select on pg_database, pg_roles, pg_auth_members from public");
   EXPECT_THAT(WarningsOfMigrate(), IsEmpty());
   ASSERT_OK_AND_ASSIGN(const auto store, Open(conformance::Streams(), As("app")));
-  EXPECT_OK(store->presence().Beat({"a", {}, 1, {}}, Soon()));
+  EXPECT_OK(store->presence().Beat({"a", {}, {}}, Soon()));
 }
 
 TEST_F(ExposureTest, MigrateNamesARoleWithDefaultPrivilegesAndRevokesNothing) {
@@ -158,7 +158,7 @@ TEST_F(ExposureTest, TheCureKeepsASecretOutOfTheLog) {
   EXPECT_FALSE(is_logged("second", "\\x7365636f6e64"));
   Run("alter role app reset all");
 
-  EXPECT_OK(OpenSqlPool(As("app"), "halo_shadow_jobs"));
+  EXPECT_OK(OpenSqlPool(As("app")));
   EXPECT_OK(BeginLoad(conformance::Streams(), As("app")));
   EXPECT_EQ(Warnings().size(), 2U) << "halo-shadow and an import send users' data too";
 }

@@ -33,7 +33,7 @@ TEST_F(MigrateTest, AppliesWhatIsPendingAndThenNothing) {
   ASSERT_OK_AND_ASSIGN(const auto first, Migrate(OptionsFor(url_)));
   EXPECT_THAT(first, ElementsAre("0001_init.sql", "0002_coordination.sql", "0003_budgets.sql",
                                  "0004_shadow.sql", "0005_routines.sql", "0006_upgrades.sql",
-                                 "0007_short_turns.sql"));
+                                 "0007_short_turns.sql", "0008_barriers.sql"));
   ASSERT_OK_AND_ASSIGN(const auto again, Migrate(OptionsFor(url_)));
   EXPECT_THAT(again, IsEmpty());
   EXPECT_OK(TryOpen());
@@ -146,6 +146,19 @@ TEST_F(MigrateTest, ASchemaBehindIsRefused) {
   EXPECT_THAT(TryOpen(), StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("behind")));
 }
 
+TEST_F(MigrateTest, EveryEarlierSchemaIsRefusedAndMigratesOverLeftOverObjects) {
+  ASSERT_OK(Migrate(OptionsFor(url_)));
+  // As after `pg_restore --clean` of a dump of that schema. The oldest release has schema 2.
+  for (std::size_t schema = 2; schema < EmbeddedMigrations().size(); ++schema) {
+    ASSERT_OK(
+        Sql(url_, "delete from halo_schema_migrations where version > " + std::to_string(schema)));
+    EXPECT_THAT(TryOpen(), StatusIs(absl::StatusCode::kFailedPrecondition,
+                                    HasSubstr(EmbeddedMigrations()[schema].name + " is missing")));
+    ASSERT_OK(Migrate(OptionsFor(url_))) << schema;
+    EXPECT_OK(TryOpen());
+  }
+}
+
 TEST_F(MigrateTest, ASchemaAheadIsRefusedUnlessItAcceptsUs) {
   std::vector<Migration> migrations = EmbeddedMigrations();
   const int next = static_cast<int>(migrations.size()) + 1;
@@ -153,7 +166,7 @@ TEST_F(MigrateTest, ASchemaAheadIsRefusedUnlessItAcceptsUs) {
   ASSERT_OK_AND_ASSIGN(const auto names, MigrateTo(migrations, OptionsFor(url_), ""));
   EXPECT_THAT(names, ElementsAre("0001_init.sql", "0002_coordination.sql", "0003_budgets.sql",
                                  "0004_shadow.sql", "0005_routines.sql", "0006_upgrades.sql",
-                                 "0007_short_turns.sql", "more.sql"));
+                                 "0007_short_turns.sql", "0008_barriers.sql", "more.sql"));
   EXPECT_OK(TryOpen());
   ASSERT_OK(Sql(url_, "update halo_schema_migrations set min_binary_schema = " +
                           std::to_string(next) + " where version = " + std::to_string(next)));

@@ -171,7 +171,7 @@ TEST_F(OptimisticTest, ItSeesACommitThatItWaitedForUnderAStricterDefaultIsolatio
     EXPECT_TRUE(
         support::WaitFor([this] { return Sessions("wait_event = 'advisory'") == "1"; }, Soon()));
     holder.Run(
-        "set halo.feature_level = 3;"
+        "set halo.feature_level = 8;"
         "insert into halo_journal values (2, 1, 3, null, null, 0, now(), 7, 7, 'x'); commit");
   };
   EXPECT_EQ(Commit(Guess(), 1, Soon(), write_once_it_waits), CommitOutcome::Kind::kFailed);

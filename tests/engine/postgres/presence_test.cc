@@ -6,8 +6,8 @@
 #include <gmock/gmock.h>
 #include <libpq-fe.h>
 
+#include "engine/base/reason.h"
 #include "engine/base/thread.h"
-#include "engine/lineage.h"
 #include "tests/engine/postgres/fixture.h"
 
 namespace engine::inline halo::postgres {
@@ -18,7 +18,7 @@ using support::StatusIs;
 class PresenceTest : public PostgresTest {
  protected:
   absl::StatusOr<Pulse> Beat(const std::string& name) {
-    return engine().presence().Beat({name, {}, 1, {}}, Soon());
+    return engine().presence().Beat({name, {}, {}}, Soon());
   }
 };
 
@@ -33,61 +33,39 @@ TEST_F(PresenceTest, TheSilentAreForgottenAndTheirRowsRemoved) {
 }
 
 TEST_F(PresenceTest, TheLastBeatCountsAfterTheClockJumped) {
-  std::uint32_t level = 1;
   ASSERT_OK_AND_ASSIGN(const Pulse first, Beat("a"));
   // Rows that move ahead look like a clock that was set back.
   for (const auto& [shift, rows] : {std::pair{"30 s", "2"}, {"1 day", "1"}, {"-1 day", "1"}}) {
     Run(std::string("update halo_beats set at = at + '") + shift + "'");
-    const Pulse pulse = engine().presence().Beat({"a", {}, ++level, {}}, Soon()).value();
+    const Pulse pulse = engine().presence().Beat({"a", {}, {}, shift}, Soon()).value();
     ASSERT_EQ(pulse.replicas.size(), first.replicas.size());
-    EXPECT_EQ(pulse.replicas[0].feature_level, level) << shift;
+    EXPECT_EQ(pulse.replicas[0].version, shift);
     EXPECT_EQ(Value("select count(*) from halo_beats"), rows) << shift;
   }
 }
 
 TEST_F(PresenceTest, AHostNameOfAnyBytesFailsNoBeat) {
-  const auto pulse = engine().presence().Beat({"a", {}, 1, {}, "", "h\xff'"}, Soon());
+  const auto pulse = engine().presence().Beat({"a", {}, {}, "", "h\xff'"}, Soon());
   ASSERT_OK(pulse);
   EXPECT_EQ(pulse->replicas[0].host, "h?'");
 }
 
-TEST_F(PresenceTest, BeatsFollowAMigrationTheBarrierAndARestore) {
-  UseCluster(support::SharedCluster(), 2);
-  const Replica told{"old", {},     2,    {{StreamId{3}, Position{7}, 1, 9, Digest{5}}},
-                     "",    "höst", {"l"}};
-  ASSERT_OK(engine().presence().Beat(told, Soon()));
-  const auto rows_of = [this](const std::string& name) {
-    EXPECT_OK(Beat(name));
-    const std::string where = " where replica = '" + name + "')";
-    return Value("select concat((select 'old' from halo_heartbeat" + where +
-                 ", (select distinct 'new' from halo_beats" + where + ")");
-  };
-  ASSERT_OK(Migrate(OptionsFor(url())));
-  EXPECT_EQ(rows_of("migrated"), "oldnew");
-  ASSERT_OK_AND_ASSIGN(const Pulse pulse, Beat("migrated"));
-  ASSERT_EQ(pulse.replicas.size(), 2U);
-  const Replica& heard = pulse.replicas[1];
-  EXPECT_EQ(std::tie(heard.streams, heard.host, heard.leases),
-            std::tie(told.streams, told.host, told.leases));
+TEST_F(PresenceTest, ABeatWritesOnlyHaloBeatsWithTheLevelThatTheLastReleaseExpects) {
+  ASSERT_OK(Beat("a"));
+  EXPECT_EQ(Value("select feature_level from halo_beats"), "3");
+  EXPECT_EQ(Value("select count(*) from halo_heartbeat"), "0");
+}
 
-  ASSERT_OK(
-      Open(support::Streams(), OptionsFor(url())).value()->RequireLevel(kLineageLevel, Soon()));
-  ASSERT_OK(Beat("migrated"));
-  EXPECT_EQ(engine().required_level(), kLineageLevel);
-  EXPECT_EQ(rows_of("finished"), "new");
-  EXPECT_EQ(Value("select count(*) from halo_epoch where isfinite(server_start)"), "1");
-
-  // `pg_restore --clean` leaves the newer objects behind.
-  Run("delete from halo_schema_migrations where version = 6");
-  ASSERT_OK(Beat("finished"));
-  EXPECT_EQ(engine().required_level(), 0U);
-  EXPECT_EQ(rows_of("restored"), "old");
-  ASSERT_OK(Migrate(OptionsFor(url())));
-  EXPECT_EQ(rows_of("again"), "oldnew");
-
-  Run("delete from halo_schema_migrations where version = 6; drop table halo_beats");
-  EXPECT_FALSE(Beat("again").ok());
-  EXPECT_OK(Beat("again"));
+TEST_F(PresenceTest, AfterABeatHasMissedAMigrationNoOpenConnectionServes) {
+  // The first beat finds out when it connects, and the second on its open connection.
+  for (int round = 0; round < 2; ++round) {
+    support::AppendOne(journal(), support::kEvents, "", "migrated");
+    Run("delete from halo_schema_migrations where version = 8");
+    EXPECT_EQ(ReasonOf(Beat("a").status()), Reason::kUnmigrated);
+    EXPECT_EQ(ReasonOf(journal().Begin(Soon()).status()), Reason::kUnmigrated);
+    ASSERT_OK(Migrate(OptionsFor(url())));
+    EXPECT_OK(Beat("a"));
+  }
 }
 
 TEST_F(PresenceTest, ARowThatIsLockedIsLeftAndHoldsNobodyUp) {
@@ -116,7 +94,7 @@ TEST_F(PresenceTest, RestoredRowsRaiseTheEpochOnceForAllReplicas) {
   Run("create table epochs as table halo_epoch; create table beats as table halo_beats");
   for (int restore = 0; restore < 2; ++restore) {
     ASSERT_OK_AND_ASSIGN(const Pulse before, Beat("a"));
-    ASSERT_OK(other->presence().Beat({"b", {}, 1, {}}, Soon()));
+    ASSERT_OK(other->presence().Beat({"b", {}, {}}, Soon()));
     Run("truncate halo_epoch, halo_beats; insert into halo_epoch table epochs;"
         "insert into halo_beats table beats");
     ASSERT_OK_AND_ASSIGN(const Pulse after, Beat("a"));
@@ -171,7 +149,7 @@ TEST_F(DatabaseCopyTest, EachCopyIsANewIncarnationOnce) {
     EXPECT_GT(after.epoch, before.epoch);
     EXPECT_EQ(lease.token >> kTokenEpochBits, after.epoch);
     EXPECT_EQ(Start(), after);
-    EXPECT_EQ(after.origin, before.origin) << "release 0.5.0 must compute the same";
+    EXPECT_EQ(after.origin, before.origin) << "the preceding release must compute the same";
     before = after;
   }
 }

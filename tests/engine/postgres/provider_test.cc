@@ -54,7 +54,7 @@ TEST_F(ProviderTest, WithoutWalFunctionsTheTimelineIsZero) {
     ASSERT_OK_AND_ASSIGN(const LeaseAnswer lease,
                          store->leases().Acquire("l", "a", std::chrono::minutes(1), Soon()));
     EXPECT_TRUE(lease.held);
-    EXPECT_OK(store->presence().Beat({"a", {}, 1, {}}, Soon()));
+    EXPECT_OK(store->presence().Beat({"a", {}, {}}, Soon()));
     EXPECT_EQ(options.stats->errors(), 0U);
   }
   EXPECT_EQ(Value("select array_agg(timeline) from halo_epoch where isfinite(server_start)"),
@@ -108,7 +108,7 @@ TEST_F(ProviderTest, AFrozenDatabaseServesReadsAndTakesNoWrites) {
     EXPECT_OK(store->journal().ReadAfter(conformance::FromTheStart(), Soon()));
     for (const absl::Status& write :
          {store->journal().Begin(Soon()).status(), store->CheckReady(Soon()),
-          store->presence().Beat({"a", {}, 1, {}}, Soon()).status(),
+          store->presence().Beat({"a", {}, {}}, Soon()).status(),
           store->key_value().Add("k", "v", std::nullopt, Soon()).status(),
           store->leases().Acquire("l", "a", std::chrono::minutes(1), Soon()).status()}) {
       EXPECT_EQ(ReasonOf(write), Reason::kReadOnly) << write;

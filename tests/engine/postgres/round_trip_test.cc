@@ -206,31 +206,6 @@ TEST_P(RoundTripTest, ACatchUpOfUpToAHundredRecordsTakesOne) {
   }
 }
 
-TEST_P(RoundTripTest, OnTheOlderSchemaAWriteTakesTwoAndACatchUpOne) {
-  Run("drop routine halo_append, halo_catch_up, halo_insert, halo_is_page, halo_lock, halo_tails;"
-      " delete from halo_schema_migrations where version >= 5");
-  Start(std::chrono::seconds(20), GetParam());
-  EXPECT_EQ(TripsOf(OutcomeKind::kCommitted, Increment), 2);
-  EXPECT_EQ(TripsOf(OutcomeKind::kCommitted, Increment,
-                    {.key = support::ToyKey("once"), .fence = TakeLease()}),
-            2);
-  WriteElsewhere("500");
-  const auto read = [&] {
-    EXPECT_EQ(ours().ReadAfter(follower().cursors(), Soon()).value().rows.size(), 1U);
-  };
-  EXPECT_EQ(TripsOf(read), 1);
-}
-
-TEST_P(RoundTripTest, WithoutTheLockRoutineALockedWriteStillTakesTwo) {
-  UseCluster(support::SharedCluster(), 6);
-  Start(Duration::zero(), GetParam());
-  const support::ToyTerms terms{.key = support::ToyKey("once"), .fence = TakeLease()};
-  WriteElsewhere("500");
-  EXPECT_EQ(TripsOf(OutcomeKind::kCommitted, Increment, terms), 2);
-  EXPECT_EQ(Do(Increment, terms).kind, OutcomeKind::kRepeated);
-  EXPECT_EQ(StoredCounter(), 501);
-}
-
 TEST_F(CommitterOnPostgresTest, ABatchSeesTheOneThatIsNotFoldedYet) {
   Start();
   support::Outcomes outcomes;

@@ -1,4 +1,4 @@
-// The journal works with the routines wherever a role may use them, and without them elsewhere.
+// The journal works through the routines, which its role must be allowed to execute.
 
 #include "engine/postgres/routines.h"
 
@@ -8,7 +8,6 @@
 
 #include "engine/postgres/inspect.h"
 #include "tests/engine/postgres/fixture.h"
-#include "tests/support/logs.h"
 #include "tests/support/pgbouncer.h"
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
@@ -37,21 +36,26 @@ class RoutinesTest : public PostgresTest {
   }
 };
 
-TEST_F(RoutinesTest, ARoleWithoutExecuteServesAndIsToldWhatItLacks) {
+TEST_F(RoutinesTest, ARoleWithoutExecuteIsNotReadyAndIsToldTheCure) {
   const std::string role = Value("select current_database()") + "_server";
-  const std::string as_role = url() + "&user=" + role;
+  const Options as_role = OptionsFor(url() + "&user=" + role);
   Run("create role " + role + " login");
   ASSERT_OK(Migrate(OptionsFor(url()), role));
+  const auto store = Open(support::Streams(), as_role).value();
+  const auto names_cure = testing::HasSubstr("Migrate(options, ROLE)");
+  Run("revoke execute on routine halo_append from public, " + role);
+  EXPECT_THAT(store->CheckReady(Soon()).ToString(),
+              testing::AllOf(testing::HasSubstr("execute on halo_append"), names_cure));
+  EXPECT_THAT(Inspect(as_role).value().missing_rights,
+              testing::ElementsAre("execute on halo_append"));
   Run("revoke execute on all routines in schema public from public, " + role);
-  EXPECT_FALSE(UsesRoutines(as_role));
-  EXPECT_THAT(support::LogLines(),
-              testing::Contains(testing::HasSubstr("the role lacks execute on Halo's")));
-  EXPECT_THAT(Inspect(OptionsFor(as_role)).value().forbidden_routines,
-              testing::ElementsAre("halo_append", "halo_catch_up", "halo_insert", "halo_is_page",
-                                   "halo_lock", "halo_tails"));
+  EXPECT_THAT(store->journal().ReadAfter({}, Soon()).status(),
+              support::StatusIs(absl::StatusCode::kPermissionDenied, names_cure));
+
   ASSERT_OK(Migrate(OptionsFor(url()), role));
-  EXPECT_TRUE(UsesRoutines(as_role));
-  EXPECT_THAT(Inspect(OptionsFor(as_role)).value().forbidden_routines, testing::IsEmpty());
+  EXPECT_OK(store->CheckReady(Soon()));
+  EXPECT_TRUE(UsesRoutines(as_role.url));
+  EXPECT_THAT(Inspect(as_role).value().missing_rights, testing::IsEmpty());
 }
 
 TEST_F(RoutinesTest, TheLockRoutineReadsWhatTheLastHolderCommitted) {
@@ -79,7 +83,6 @@ TEST_F(RoutinesTest, ResponsesOfSchema6StayAndNewOnesAreCompressedInTheirRow) {
                         tx, tx));
   };
   store(1);
-  EXPECT_TRUE(UsesRoutines(url()));
   ASSERT_OK(Migrate(OptionsFor(url())));
   store(2);
   EXPECT_EQ(Value("select count(*) from halo_idempotency"
@@ -105,21 +108,6 @@ TEST_F(RoutinesTest, MigratingFromSchema5LetsTheLockHolderFinish) {
   EXPECT_TRUE(writer.Run("lock table halo_journal in row exclusive mode nowait").ok);
   EXPECT_TRUE(writer.Run("rollback").ok);
   EXPECT_OK(migrated.get());
-}
-
-TEST_F(RoutinesTest, AnEngineThatLosesExecuteGoesOnWithoutThem) {
-  const std::string role = Value("select current_database()") + "_server";
-  Run("create role " + role + " login");
-  ASSERT_OK(Migrate(OptionsFor(url()), role));
-  Options options = OptionsFor(url() + "&user=" + role);
-  options.wake_ups = false;
-  const auto store = Open(support::Streams(), options).value();
-  ASSERT_OK(store->journal().ReadAfter({}, Soon()));
-  Run("revoke execute on all routines in schema public from public, " + role);
-  EXPECT_FALSE(store->journal().ReadAfter({}, Soon()).ok());
-  EXPECT_THAT(support::LogLines(), testing::Contains(testing::HasSubstr("refused a routine")));
-  EXPECT_OK(store->journal().ReadAfter({}, Soon()));
-  support::AppendOne(store->journal(), support::kEvents, "", "written");
 }
 
 TEST_F(RoutinesTest, TheyFollowARenamedSchemaAndPassOverOtherTablesOfTheSameName) {

@@ -56,7 +56,7 @@ TEST_F(SearchPathTest, NothingReachesAStoreOutsideThePathOfTheUrl) {
   EXPECT_THAT(Migrate(two).status().ToString(), HasSubstr("MigrateNewStore"));
   EXPECT_THAT(ReadCatalogue(two), NamesBothSchemas());
   EXPECT_THAT(BeginLoad(conformance::Streams(), two), NamesBothSchemas());
-  EXPECT_THAT(OpenSqlPool(two, "halo_shadow_jobs"), NamesBothSchemas());
+  EXPECT_THAT(OpenSqlPool(two), NamesBothSchemas());
   DiscardingSink sink;
   EXPECT_THAT(DumpDatabase(conformance::Streams(), two, "halo_shadow_jobs", sink),
               NamesBothSchemas());

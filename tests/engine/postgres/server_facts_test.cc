@@ -168,7 +168,7 @@ TEST_F(ServerFactsOfAServerTest, ADirectUrlThroughAPoolerIsNamedAndWorks) {
   // Both replicas get the same session of the server.
   for (const char* replica : {"a", "b"}) {
     ASSERT_OK_AND_ASSIGN(const auto store, Open(conformance::Streams(), options));
-    EXPECT_OK(store->presence().Beat({replica, {}, 1, {}}, Soon()));
+    EXPECT_OK(store->presence().Beat({replica, {}, {}}, Soon()));
   }
   EXPECT_THAT(support::LogLines(), names_a_pooler);
 }

@@ -148,7 +148,7 @@ TEST_F(StrangerTest, WhatIsTouchedDoesNotGrowWithWhatWasAppendedUnderHisSnapshot
 }
 
 TEST_F(StrangerTest, AHeartbeatReadsNoneOfTheDeadOnes) {
-  const Replica self{"a", {}, 1, {}};
+  const Replica self{"a", {}, {}};
   ASSERT_OK(engine().presence().Beat(self, Soon()));
   const auto blocks = [&] {
     const Step restore{statements_.epochs.note_restore,
@@ -158,8 +158,7 @@ TEST_F(StrangerTest, AHeartbeatReadsNoneOfTheDeadOnes) {
                            .Int32(std::stoi(Value("select 'halo_journal'::regclass::oid")))
                            .Int64(INT32_MAX)};
     std::int64_t sum = 0;
-    for (const Step& step : {SweepBeats(BeatTable::kNew), WriteBeat(BeatTable::kNew, self),
-                             ReadBeats(BeatTable::kNew), restore}) {
+    for (const Step& step : {SweepBeats(), WriteBeat(self), ReadBeats(), restore}) {
       sum += Buffers(PlanOf(step.statement, step.params).value());
     }
     return sum;

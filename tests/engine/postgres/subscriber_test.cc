@@ -44,7 +44,7 @@ TEST_F(SubscriberTest, CountsAsAStandbyWhileItsSubscriptionIsEnabled) {
   EXPECT_FALSE(Inspect(OptionsFor(as_server_)).value().takes_writes);
   EXPECT_OK(Open(support::Streams(), OptionsFor(publisher_)));
 
-  const auto beat = [&] { return running->presence().Beat({"a", {}, 1, {}}, Soon()).status(); };
+  const auto beat = [&] { return running->presence().Beat({"a", {}, {}}, Soon()).status(); };
   ASSERT_TRUE(support::WaitFor([&] { return ReasonOf(beat()) == Reason::kReadOnly; }, Soon()));
   EXPECT_THAT(running->journal().Begin(Soon()), IsRefused());
   Run("alter subscription move disable");

@@ -58,7 +58,7 @@ TEST_F(DiskFaultsTest, AFullDiskFailsTheTransactionAndLeavesNoTrace) {
       EXPECT_EQ(outcome.kind, Kind::kFailed);
       EXPECT_EQ(ReasonOf(outcome.why), Reason::kDiskFull) << outcome.why;
     }
-    EXPECT_OK(engine->presence().Beat({"one", {}, 1, {}}, conformance::Soon()));
+    EXPECT_OK(engine->presence().Beat({"one", {}, {}}, conformance::Soon()));
     ASSERT_EQ(AllPayloads(*engine), committed);
     crashed.WriteAll(data_.ReadAll());
     ASSERT_EQ(AllPayloads(*crashed.Open()), committed);

@@ -65,7 +65,6 @@ class Format1Test : public testing::Test {
         const auto engine,
         file::Open(support::Streams(), {.dir = data_.path(), .clock = &clock_, .disk = &Hasty()}));
     EXPECT_EQ(Bytes(AllRows(*engine)), Bytes(AllRows(*model_)));
-    EXPECT_EQ(engine->required_level(), 0);
     const Question question{.answers = {std::string(32, 4), std::string(32, 40)}};
     const LockedState ours = engine->journal().Begin(Soon()).value()->Read(question).value();
     const LockedState model = model_->journal().Begin(Soon()).value()->Read(question).value();

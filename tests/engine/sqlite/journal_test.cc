@@ -211,7 +211,7 @@ TEST_F(FileJournalTest, SqlShowsEverySeam) {
   support::AppendOne(engine->journal(), conformance::kAudit, "", R"({"actor":"ana"})");
   ASSERT_OK(engine->key_value().Put("k", "v", std::nullopt, Soon()));
   ASSERT_OK(engine->leases().Acquire("leader", "a", std::chrono::minutes(1), Soon()));
-  ASSERT_OK(engine->presence().Beat({"one", {}, 1, {{kEvents, Position{7}}}}, Soon()));
+  ASSERT_OK(engine->presence().Beat({"one", {}, {{kEvents, Position{7}}}}, Soon()));
   EXPECT_THAT(data_.Sql("select seq || actor from halo_audit"), ElementsAre("1ana"));
   EXPECT_THAT(data_.Sql("select key || value from halo_kv"), ElementsAre("kv"));
   EXPECT_THAT(data_.Sql("select holder from halo_leases where name = 'leader'"), ElementsAre("a"));

@@ -40,6 +40,23 @@ TEST_F(LibraryOpenTest, RefusesInvalidArgumentsAndCreatesNothing) {
   }
 }
 
+TEST_F(LibraryOpenTest, RaisesTheBarrierOnlyInAStoreThatItOpens) {
+  const std::string url = support::SharedCluster().CreateDatabase("barrier").value();
+  const auto needed_schema = [&url] {
+    return support::SqlValue(url, "select max(min_binary_schema) from halo_schema_migrations");
+  };
+  ASSERT_OK(Commit(*Store::Open(url, {kNotes}).value(), {kNotes.Append("note")}));
+  EXPECT_EQ(needed_schema().value(), "8");
+
+  ASSERT_OK(support::Sql(url, "delete from halo_schema_migrations where version = 8"));
+  support::ExpectErrorLogs();
+  EXPECT_FALSE(
+      Store::Open(url, {kNotes}, {.expect_store = "01234567-89ab-7def-8123-456789abcdef"}).ok());
+  EXPECT_EQ(needed_schema().value(), "7");
+  ASSERT_OK(Store::Open(url, {kNotes}));
+  EXPECT_EQ(needed_schema().value(), "8");
+}
+
 TEST_F(LibraryTest, RefusesAnotherProgramsStoreAndTakesNewStreams) {
   const auto directory = support::PrivateDirectory::Make().value();
   ASSERT_OK(Store::Open(directory->path(), {kAccounts}));

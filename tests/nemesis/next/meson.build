@@ -1,10 +1,8 @@
-# halo-server as the next release will be: the same sources, a migration more and a feature level
-# more. What knows the migrations and the level is compiled again, in front of the libraries that
-# have it already.
+# halo-server as the next release will be: the same sources and a migration more. What knows the
+# migrations is compiled again, in front of the libraries that have it already.
 subdir('migrations')
 halo_server_next = executable('halo-server-next',
-  files('../../../api/main/halo_server.cc', '../../../engine/postgres/migration_file.cc',
-        'own_level.cc'),
+  files('../../../api/main/halo_server.cc', '../../../engine/postgres/migration_file.cc'),
   next_migrations,
   include_directories: [include_directories('.'), root_inc],
   override_options: quick_to_compile,

@@ -8,8 +8,6 @@
 #include "engine/base/status_macros.h"
 #include "engine/budgets.h"
 #include "engine/compactor.h"
-#include "engine/lineage.h"
-#include "engine/postgres/barrier.h"
 #include "engine/postgres/migrate.h"
 #include "projections/statuses/facts.h"
 #include "projections/statuses/renewal.h"
@@ -133,7 +131,7 @@ Answer WriteBeforeFolding(Replica& replica, const Task& task, Deadline deadline)
 }
 
 absl::Status LiftBarrier(Site& site, Task& /*task*/) {
-  return site.Run(engine::postgres::SetBarrierSql(0).sql);
+  return site.Run("update halo_schema_migrations set min_binary_schema = 7 where version = 8");
 }
 
 absl::Status PutKey(Site& site, Task& task) {
@@ -271,14 +269,10 @@ std::vector<Work> LeaseWork() {
     return AnswerOf(replica.store().leases().Release(task.fence, deadline));
   };
   const auto beat = [](Replica& replica, const Task& task, Deadline deadline) {
-    return AnswerOf(replica.store().presence().Beat({task.id, {}, 1, {}}, deadline).status());
+    return AnswerOf(replica.store().presence().Beat({task.id, {}, {}}, deadline).status());
   };
-  // A reply has a row for each replica, so only the task's own may be left. Without the barrier a
-  // heartbeat writes to both tables.
-  const auto forget_replicas = [](Site& site, Task& task) {
-    RETURN_IF_ERROR(LiftBarrier(site, task));
-    return site.Run("delete from halo_heartbeat; delete from halo_beats");
-  };
+  // A reply has a row for each replica, so only the task's own may be left.
+  const auto forget_replicas = [](Site& site, Task&) { return site.Run("delete from halo_beats"); };
   const std::string lease = "select count(*) from halo_leases where name = '@'";
   return {{.name = "lease", .run = acquire, .stored = lease},
           {.name = "renewal",
@@ -373,13 +367,13 @@ std::vector<Work> MaintenanceWork() {
     const auto applied = engine::postgres::Migrate(replica.empty_database(), "postgres");
     return applied.ok() && applied->empty() ? Answer::kNoClaim : AnswerOf(applied.status());
   };
-  const auto require_level = [](Replica& replica, const Task&, Deadline deadline) {
-    return AnswerOf(replica.store().RequireLevel(engine::kLineageLevel, deadline));
+  const auto raise_barrier = [](Replica& replica, const Task&, Deadline deadline) {
+    return AnswerOf(replica.store().RaiseBarrier(deadline));
   };
   return {{.name = "version barrier",
            .prepare = LiftBarrier,
-           .run = require_level,
-           .stored = "select count(*) from halo_schema_migrations where min_binary_schema = 6",
+           .run = raise_barrier,
+           .stored = "select count(*) from halo_schema_migrations where min_binary_schema = 8",
            .is_lasting = false},
           {.name = "compaction",
            .prepare = replace_a_row,

@@ -23,15 +23,8 @@ class DelayedDeletionTest : public testing::Test {
     return *Registry::Create(kinds);
   }
   RuleContext Rules() {
-    return {store_.registry(),
-            *store_.image(),
-            *store_.statuses(),
-            store_.now(),
-            footprint_,
-            "",
-            recovery_,
-            true,
-            true};
+    return {store_.registry(), *store_.image(), *store_.statuses(), store_.now(), footprint_, "",
+            recovery_};
   }
   void Schedule(const std::string& id) {
     store_.Commit(JudgeDelete({{id, "", ""}, {}, "carol", false, {{}, 7}}, Rules()).proposal);
@@ -61,10 +54,6 @@ TEST_F(DelayedDeletionTest, ACascadeWaitsForItsLongestDelay) {
   EXPECT_EQ(Step(top_, kDelayMicros - 10), "");
   EXPECT_EQ(Step(top_, 10), "gone");
   EXPECT_EQ(store_.Find(leaf_), nullptr);
-}
-
-TEST_F(DelayedDeletionTest, NeedsAFinishedUpgrade) {
-  EXPECT_EQ(ReasonOf(store_.Delete(leaf_)), RefusalReason::kObstacle);
 }
 
 TEST_F(DelayedDeletionTest, ANewIncarnationStartsTheDelayAgain) {

@@ -55,7 +55,10 @@ class TestStore {
     return JudgeForceDelete(request, Context());
   }
 
-  Judgement Judge(const ReportRequest& request) { return JudgeReport(request, Context()); }
+  Judgement Judge(ReportRequest request) {
+    request.may_renew = may_renew_;
+    return JudgeReport(request, Context());
+  }
 
   // Judges and commits.
   template <typename Request>
@@ -138,7 +141,7 @@ class TestStore {
  private:
   RuleContext Context() {
     footprint_ = {};
-    return {registry_, *image_, *statuses_, now_, footprint_, {}, nullptr, may_renew_};
+    return {registry_, *image_, *statuses_, now_, footprint_};
   }
   engine::Position ResourcePosition(std::string_view key) const {
     const ResourceEntry* entry = image_->Find(key);

@@ -1,5 +1,5 @@
 # The migrations of the next release, in a folder of the name that the engine includes.
 next_migrations = custom_target('next_migrations',
   output: 'embedded_migrations.h',
-  input: released_migrations + files('0008_next.sql'),
+  input: released_migrations + files('0009_next.sql'),
   command: [python, embed, '@OUTPUT@', 'engine::inline halo::migrations', '@INPUT@'])

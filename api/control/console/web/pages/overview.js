@@ -180,17 +180,6 @@ const unreadyReplicas = ({ unreadyReplicas: replicas = [] }) =>
     ),
   );
 
-const upgradeTask = () =>
-  task(
-    'busy',
-    [
-      'The upgrade is not finished. Run ',
-      h('code', 'halo upgrade finish'),
-      ' once you will not go back.',
-    ],
-    link('#/replicas', 'Open replicas'),
-  );
-
 /** @param {Data} data */
 function tasks({ summary, failed, releases, rollouts, audit, sinks }) {
   const { hosts, requests } = summary;
@@ -221,7 +210,6 @@ function tasks({ summary, failed, releases, rollouts, audit, sinks }) {
         requests.oldestAt,
       ),
     expiringTokens(summary),
-    summary.upgradeUnfinished && may('admin') && upgradeTask(),
   ];
   return rows('12px 1fr auto 112px', all.flat(2), empty(status('ok', 'Nothing needs attention.')));
 }

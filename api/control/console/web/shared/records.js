@@ -29,7 +29,7 @@ export const PURPOSES = {
   effects: 'Pull requests that people asked for',
   directory: 'Provisioned users and groups',
   recovery: 'Lost history and lost writes',
-  lineage: 'The store’s id, the branches of its history and finished upgrades',
+  lineage: 'The store’s id and the branches of its history',
   kinds: 'Kinds of resources and their schemas',
 };
 
