@@ -5,7 +5,7 @@ import re
 import textwrap
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TASKS = ("backup", "deploy", "failover", "new-release", "recovery", "replace-postgres", "restore",
+TASKS = ("backup", "deploy", "failover", "upgrading", "recovery", "replace-postgres", "restore",
          "secrets", "staging")
 PAGES = {name: (ROOT / "docs" / name).read_text()
          for name in ("operations.md", *(f"operate/{task}.md" for task in TASKS))}
