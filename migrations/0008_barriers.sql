@@ -24,7 +24,7 @@ begin
       tg_table_schema) into is_refused;
   else
     -- Every release appends under the journal's lock. A restore or a subscription does not.
-    is_refused := tg_op = 'UPDATE' or exists (
+    is_refused := tg_op = 'UPDATE' or tg_op = 'INSERT' and exists (
       select from pg_locks l
       where l.pid = pg_backend_pid() and l.locktype = 'advisory' and l.classid = tg_relid);
   end if;

@@ -65,7 +65,7 @@ TEST_F(RewriteTest, AnExportThatWaitedForItHasEveryRow) {
   ASSERT_OK(Migrate(target));
   ExpectTheRow([&] {
     const auto copy = BeginLoad(support::Streams(), target).value();
-    EXPECT_OK(DumpDatabase(support::Streams(), OptionsFor(url()), "none", *copy));
+    EXPECT_OK(DumpDatabase(support::Streams(), OptionsFor(url()), "halo_shadow_pairs", *copy));
     return copy->CountRows({"halo_journal", "", {}}).value();
   });
 }
