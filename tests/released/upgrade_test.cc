@@ -94,8 +94,10 @@ TEST_P(OldBackupTest, RunningReplicaNamesTheCureAndThenRepeatsItsKills) {
               AllOf(StartsWith("[503,"), HasSubstr(kCure)));
 
   Migrate();
-  ASSERT_TRUE(plane::Eventually([this] { return Get("/readyz").status == 200; }));
-  EXPECT_THAT(Kills(), HasSubstr("since"));
+  std::string kills;
+  EXPECT_TRUE(plane::Eventually([&] { return (kills = Kills()).starts_with("[200,"); }));
+  EXPECT_THAT(kills, HasSubstr("since")) << "the first list that it serves has the kill";
+  EXPECT_TRUE(plane::Eventually([this] { return Get("/readyz").status == 200; }));
 }
 
 TEST_P(OldBackupTest, StartingReplicaNamesTheCureAndThenRepeatsItsKills) {
