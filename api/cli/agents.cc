@@ -109,7 +109,8 @@ void PrintNewRevocation(const JsonValue& revocation, std::ostream& out) {
 absl::Status AgentsList(const SourceFlags& flags, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(const bool is_remote, ReadsServer(flags));
   if (is_remote) {
-    ASSIGN_OR_RETURN(const JsonValue answer, FetchNewerMember(flags.server, "policy", "agents"));
+    ASSIGN_OR_RETURN(const JsonValue answer,
+                     HavingMember("agents", CallServer(flags.server, "policy")));
     return PrintResult(MapAt(answer, "agents"), format, out, PrintAgents);
   }
   ASSIGN_OR_RETURN(const auto loaded, LoadAccepted(flags.directory));

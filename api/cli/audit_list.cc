@@ -101,13 +101,6 @@ std::uint64_t SeqOfListedEntry(const JsonValue& entry) {
   return static_cast<std::uint64_t>(std::clamp(NumberAt(entry, "seq"), 0.0, 1e18));
 }
 
-// An older server ignores the words and sends every entry, so they are checked here again.
-bool HasAuditWords(const JsonValue& entry, const projections::AuditFilter& words) {
-  return words.Matches({.action = TextAt(entry, "action"),
-                        .target = TextAt(entry, "target"),
-                        .details = {{"name", TextAt(entry, "details.name")}}});
-}
-
 absl::StatusOr<JsonArray> FetchAuditPage(const ServerFlags& server, const AuditListQuery& query,
                                          std::uint64_t size) {
   const std::string form = EncodeForm({{"limit", std::to_string(size)},
@@ -143,7 +136,7 @@ absl::StatusOr<JsonArray> FetchAuditMatches(const ServerFlags& server, AuditList
         return absl::DataLossError("the server's audit entries are out of order");
       }
       last = seq;
-      if (found.size() < wanted && HasAuditWords(entry, query.words)) {
+      if (found.size() < wanted) {
         found.push_back(std::move(entry));
       }
     }

@@ -146,12 +146,6 @@ absl::StatusOr<std::string> FetchRecords(const RecordsFlags& flags, const Place&
                       place.next, kRowsAtOnce, flags.mask.show_secrets ? "&show_secrets=true" : "");
   ASSIGN_OR_RETURN(const TransferRequest request, AuthorizedRequest(flags.server, path));
   ASSIGN_OR_RETURN(TransferAnswer answer, Transfer(request, std::atomic<bool>(false)));
-  if (answer.status == 410) {
-    return absl::FailedPreconditionError(absl::StrFormat(
-        "stream %s was compacted, and this server is too old to show what is left; upgrade it, or "
-        "give --stream and a later --from",
-        Printable(place.spec.name)));
-  }
   if (answer.status != 200) {
     const JsonValue refusal = ParseJson(answer.body).value.value_or(nullptr);
     return absl::AbortedError(absl::StrFormat("the server answered %d: %s%s", answer.status,

@@ -1,9 +1,11 @@
 #include "api/cli/client.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 
 #include <absl/strings/str_format.h>
+#include <re2/re2.h>
 
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
@@ -158,7 +160,39 @@ absl::StatusOr<JsonValue> SendCall(const ServerFlags& server, const std::string&
   return TransferJson(request, stored);
 }
 
+// Every release understands these writes, and in an emergency nothing may hold them up.
+bool IsKillOrRevocation(std::string_view path) {
+  constexpr std::array kEnds = {"kill", "revoke", "revoke-sessions", "revocations"};
+  return std::ranges::count(kEnds, path.substr(path.rfind('/') + 1)) > 0;
+}
+
+// A command has one server, so it asks once. A gateway may withhold the document of a good server,
+// so a refusal of this request stops nothing.
+absl::Status CheckBeforeWrite(const ServerFlags& server, const std::string& path) {
+  static bool has_passed = false;
+  if (has_passed || IsKillOrRevocation(path)) {
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(const TransferRequest request,
+                   AuthorizedRequest(server, "/api/v1/openapi.json"));
+  ASSIGN_OR_RETURN(const TransferAnswer answer, Transfer(request, std::atomic<bool>(false)));
+  RETURN_IF_ERROR(CheckServerRelease(JsonOfAnswer(answer, nullptr).value_or(JsonValue())));
+  has_passed = true;
+  return absl::OkStatus();
+}
+
 }  // namespace
+
+absl::Status CheckServerRelease(const JsonValue& document) {
+  static const RE2 too_old(R"(^0\.[0-5]\.)");
+  if (GUARD_AGAINST("cli.old-server",
+                    RE2::PartialMatch(TextAt(document, "info.version"), too_old))) {
+    return absl::FailedPreconditionError(
+        "this halo needs halo-server 0.6.0 or newer; upgrade the server first, or use the halo of "
+        "the server's release");
+  }
+  return absl::OkStatus();
+}
 
 std::string TrimmedVariable(const char* name) {
   const char* value = std::getenv(name);
@@ -192,6 +226,9 @@ absl::StatusOr<std::string> BaseUrl(const ServerFlags& server) {
 
 absl::StatusOr<JsonValue> CallServer(const ServerFlags& server, const std::string& path,
                                      const std::optional<std::string>& body) {
+  if (body) {
+    RETURN_IF_ERROR(CheckBeforeWrite(server, path));
+  }
   return SendCall(server, "/api/v1/" + path, body, TrimmedVariable("HALO_TOKEN"), kCallTime);
 }
 
@@ -199,6 +236,7 @@ absl::StatusOr<JsonValue> CallWithMethod(const ServerFlags& server, const char* 
                                          const std::string& path,
                                          const std::optional<std::string>& body,
                                          const std::string& reason) {
+  RETURN_IF_ERROR(CheckBeforeWrite(server, path));
   ASSIGN_OR_RETURN(TransferRequest request, RequestTo(server, "/api/v1/" + path, kLongCallTime));
   ASSIGN_OR_RETURN(const Context* stored,
                    AddCredential(server, TrimmedVariable("HALO_TOKEN"), request));
@@ -212,6 +250,7 @@ absl::StatusOr<JsonValue> CallWithMethod(const ServerFlags& server, const char* 
 
 absl::StatusOr<JsonValue> CallPolicyWriter(const ServerFlags& server, const std::string& path,
                                            const JsonObject& body) {
+  RETURN_IF_ERROR(CheckBeforeWrite(server, path));
   return SendCall(server, "/api/v1/" + path, CanonicalJson(body), TrimmedVariable("HALO_TOKEN"),
                   kPolicyWriterTime);
 }

@@ -31,6 +31,9 @@ struct ServerFlags {
 //
 // Fails before it sends anything if the credential is missing or would travel in the clear. Fails
 // with kUnavailable if there is no answer, and with kAborted and the server's text for a refusal.
+//
+// The first write of this function and the next two is preceded by CheckServerRelease, unless it is
+// a kill or a revocation.
 absl::StatusOr<JsonValue> CallServer(const ServerFlags& server, const std::string& path,
                                      const std::optional<std::string>& body = {});
 
@@ -70,6 +73,10 @@ std::string AdviceForRefusal(const ServerFlags& server, const TransferAnswer& an
 // Works like CallWithSession, but uses nothing except `context`, which may have no login.
 absl::StatusOr<JsonValue> CallAs(const Context& context, const std::string& path,
                                  const std::optional<std::string>& body = {});
+
+// Fails with kFailedPrecondition if the server's OpenAPI document, of either API, shows a release
+// that is too old. Such a server may carry a dry run out, or ignore the limits of a new token.
+absl::Status CheckServerRelease(const JsonValue& document);
 
 // Whether a call failed because the server answered with this HTTP status.
 bool IsRefusalWith(const absl::Status& status, int code);

@@ -64,10 +64,6 @@ absl::StatusOr<JsonArray> FetchOwnDevices(const ServerFlags& server) {
   return devices;
 }
 
-bool ListsHostNames(const JsonArray& devices) {
-  return devices.empty() || ValueAt(devices.front(), "hostname").is_string();
-}
-
 // A machine that was enrolled again has left dead records with its host name, and they do not count
 // beside a live one.
 std::vector<const JsonValue*> DevicesCalled(const JsonArray& devices, const std::string& name) {
@@ -120,10 +116,7 @@ absl::StatusOr<JsonValue> CallForDevice(const DeviceFlags& flags, const DeviceCa
                                                 : FetchDevices(flags.server, /*with_hosts=*/true));
   std::vector<const JsonValue*> found = DevicesCalled(devices, flags.name);
   if (found.empty()) {
-    return ListsHostNames(devices)
-               ? by_id.status()
-               : absl::NotFoundError(engine::MessageOf(by_id.status()) +
-                                     "; this server is too old to find a device by its host name");
+    return by_id;
   }
   if (!GUARD("cli.one-device", found.size() == 1)) {
     return RefuseAmbiguousDevice(flags.name, std::move(found));
@@ -153,11 +146,6 @@ absl::Status DevicesList(const DeviceFlags& flags, Format format, std::ostream& 
   const bool with_hosts = flags.wide || flags.user || flags.search || !flags.state.empty() ||
                           (format == Format::kText && IsTerminalStream(out));
   ASSIGN_OR_RETURN(JsonArray all, FetchDevices(flags.server, with_hosts));
-  const bool has_hosts = with_hosts && ListsHostNames(all);
-  if (!has_hosts && (flags.wide || flags.search)) {
-    return absl::FailedPreconditionError(
-        "this server is too old to list host names, which --wide and --search need");
-  }
   JsonArray devices;
   for (JsonValue& device : all) {
     if (PassesDeviceFilters(flags, device)) {
@@ -173,7 +161,7 @@ absl::Status DevicesList(const DeviceFlags& flags, Format format, std::ostream& 
     rows.push_back({TextAt(device, "id"), TextAt(device, "hostname"), TextAt(device, "userID"),
                     DeviceState(device), TextAt(device, "createdAt"), TextAt(device, "lastSeen")});
   }
-  if (!has_hosts) {
+  if (!with_hosts) {
     for (std::vector<std::string>& row : rows) {
       row.erase(row.begin() + 1);
     }

@@ -50,14 +50,9 @@ absl::StatusOr<std::string> CallAsMachine(const ServerFlags& server, const std::
 }
 
 absl::StatusOr<std::string> AskForEnrollmentToken(const ServerFlags& server) {
-  const auto answer = HavingMember("token", CallServer(server, "me/enrollments", "{}"));
-  if (IsRefusalWith(answer.status(), 404)) {
-    return absl::FailedPreconditionError(
-        "this server is too old for `halo devices enroll`; upgrade it, or use `halo launch "
-        "laptop`");
-  }
-  RETURN_IF_ERROR(answer.status());
-  return TextAt(*answer, "token");
+  ASSIGN_OR_RETURN(const JsonValue answer,
+                   HavingMember("token", CallServer(server, "me/enrollments", "{}")));
+  return TextAt(answer, "token");
 }
 
 absl::StatusOr<EnrolledMachine> EnrollWithToken(const ServerFlags& server,

@@ -35,22 +35,17 @@ struct RolloutApprovalFlags {
   std::string key;
 };
 
-// Returns null if no server is named, or if it is of a release without freezes.
+// Returns null if no server is named.
 absl::StatusOr<JsonValue> FetchFreezes(const ServerFlags& server) {
   if (!HasServer(server)) {
     return JsonValue();
   }
   auto answer = HavingMember("rings", CallServer(server, "freeze"));
-  if (answer.ok()) {
-    return answer;
+  if (!GUARD("cli.freeze-unknown", answer.ok())) {
+    return absl::Status(answer.status().code(),
+                        "cannot read the incident freeze: " + engine::MessageOf(answer.status()));
   }
-  const std::string why = engine::MessageOf(answer.status());
-  // A wrong URL answers 404 too, so the server must prove that it is an earlier release.
-  if (GUARD("cli.freeze-unknown", IsRefusalWith(answer.status(), 404) &&
-                                      HavingMember("id", CallServer(server, "me")).ok())) {
-    return JsonValue();
-  }
-  return absl::Status(answer.status().code(), "cannot read the incident freeze: " + why);
+  return std::move(answer).value_or(JsonValue());
 }
 
 governance::Incident IncidentOfAnswer(const JsonValue& freezes) {
@@ -115,10 +110,6 @@ absl::StatusOr<RingFreezes> FreezesOfRings(const FreezeStatusFlags& flags,
 
 absl::StatusOr<RingFreezes> FreezesOnServer(const FreezeStatusFlags& flags) {
   ASSIGN_OR_RETURN(const JsonValue freezes, FetchFreezes(flags.server));
-  if (freezes.is_null()) {
-    return absl::FailedPreconditionError(
-        "the server is too old to know freezes; upgrade it, or give --policy-dir DIR");
-  }
   // Only the policy has the order of the rings.
   ASSIGN_OR_RETURN(const JsonValue org, HavingMember("rings", CallServer(flags.server, "policy")));
   RingFreezes result{{}, "", true};

@@ -12,7 +12,7 @@ projections::Tenancy TenancyAt(const JsonValue& value, std::string_view path);
 // Reads a grant or a token's row. Unlike Grant::Parse, it takes any role and further members.
 Grant GrantIn(const JsonValue& value);
 
-// These two read the answer of /api/v1/me. Release 0.4.0 names no grants and no dimensions.
+// These two read the answer of /api/v1/me.
 std::vector<Grant> GrantsOfCaller(const JsonValue& me);
 TenantOptions TenantOptionsIn(const JsonValue& me);
 

@@ -33,7 +33,7 @@ namespace {
 constexpr std::size_t kMaxContextNameBytes = 200;
 constexpr std::size_t kMaxStoredSecretBytes = 8192;
 constexpr char kLoginPollPath[] = "/auth/cli/poll";
-// A restart or an older replica fails some polls, and the login goes on.
+// A restart fails some polls, and the login goes on.
 constexpr int kMaxFailedLoginPolls = 30;
 
 struct LoginFlags {
@@ -136,8 +136,7 @@ absl::StatusOr<JsonValue> StartBrowserLogin(const Context& context) {
   if (IsRefusalWith(started.status(), 404) || IsRefusalWith(started.status(), 405)) {
     return absl::FailedPreconditionError(
         context.server +
-        " is no Halo server, or is too old for a login through the browser; check the URL, "
-        "upgrade the server, or use `halo login --with-token`");
+        " offers no login through the browser; check the URL, or use `halo login --with-token`");
   }
   return started;
 }

@@ -48,16 +48,6 @@ absl::StatusOr<bool> ReadsServer(const SourceFlags& flags, bool needs_files) {
   return true;
 }
 
-absl::StatusOr<JsonValue> FetchNewerMember(const ServerFlags& server, const std::string& path,
-                                           const char* member) {
-  ASSIGN_OR_RETURN(JsonValue answer, CallServer(server, path));
-  if (ValueAt(answer, member).is_null()) {
-    return absl::FailedPreconditionError(
-        "the server is too old for this command; upgrade it, or give --policy-dir DIR");
-  }
-  return answer;
-}
-
 std::string QueryOfUser(const UserFlags& flags) {
   std::string query = "user=" + PercentEncode(engine::Trim(flags.user));
   for (const std::string& groups : flags.groups) {

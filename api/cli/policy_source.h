@@ -15,11 +15,6 @@ namespace api::cli {
 // error is told the choice. Fails with kNotFound if there is neither.
 absl::StatusOr<bool> ReadsServer(const SourceFlags& flags, bool needs_files = false);
 
-// Gets `path` as CallServer does, and fails unless the answer has `member`, which earlier releases
-// lack. It blocks.
-absl::StatusOr<JsonValue> FetchNewerMember(const ServerFlags& server, const std::string& path,
-                                           const char* member);
-
 // Returns the query that names the user and the groups of the flags.
 std::string QueryOfUser(const UserFlags& flags);
 

@@ -27,13 +27,8 @@ struct RecoverFlags {
 absl::StatusOr<JsonValue> ReadLostWrites(const ServerFlags& server) {
   JsonArray writes;
   for (std::string cursor;;) {
-    auto page =
-        CallServer(server, "recovery?" + EncodeForm({{"limit", "1000"}, {"cursor", cursor}}));
-    if (IsRefusalWith(page.status(), 404)) {
-      return absl::FailedPreconditionError(
-          "the server lists no lost writes (404); check its URL, or upgrade halo-server");
-    }
-    ASSIGN_OR_RETURN(JsonValue answer, HavingMember("losses", std::move(page)));
+    const std::string path = "recovery?" + EncodeForm({{"limit", "1000"}, {"cursor", cursor}});
+    ASSIGN_OR_RETURN(JsonValue answer, HavingMember("losses", CallServer(server, path)));
     writes.insert(writes.end(), ListAt(answer, "writes").begin(), ListAt(answer, "writes").end());
     cursor = TextAt(answer, "next");
     if (cursor.empty()) {

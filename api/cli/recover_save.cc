@@ -32,11 +32,6 @@ struct SaveStateFlags : OptionalStoreFlags {
 
 absl::Status WriteStateOfServer(const ServerFlags& server, const engine::SnapshotSink& sink) {
   const absl::StatusOr<std::string> bytes = Download(server, "recovery/save");
-  if (IsRefusalWith(bytes.status(), 404)) {
-    return absl::FailedPreconditionError(
-        "the server cannot send its state (404); check its URL, or name its store with "
-        "--database-url-file or --data-dir");
-  }
   return bytes.ok() ? sink(*bytes) : bytes.status();
 }
 

@@ -243,7 +243,8 @@ absl::Status RolloutPlan(const RolloutFlags& flags, Format format, std::ostream&
   JsonObject result;
   if (is_remote) {
     ASSIGN_OR_RETURN(const std::string name, PathSegment(flags.name));
-    ASSIGN_OR_RETURN(const auto view, FetchNewerMember(flags.server, "rollouts/" + name, kTasks));
+    ASSIGN_OR_RETURN(const auto view,
+                     HavingMember(kTasks, CallServer(flags.server, "rollouts/" + name)));
     result["timeline"] = ValueAt(view, "timeline");
     result[kTasks] = ValueAt(view, kTasks);
   } else {

@@ -109,16 +109,10 @@ absl::Status ConsoleLink(const ServerFlags& flags, Format format, std::ostream& 
 
 absl::Status ShowOwnGrants(const ServerFlags& server, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(const JsonValue me, HavingMember("id", CallServer(server, "me")));
-  JsonArray grants = ListAt(me, "grants");
-  // Release 0.4.0 has only roles.
-  if (grants.empty()) {
-    for (const std::string& role : NamesAt(me, "roles")) {
-      grants.emplace_back(Grant{role}.ToJson());
-    }
-  }
-  return PrintResult(
-      JsonObject{{"id", TextAt(me, "id")}, {"groups", ListAt(me, "groups")}, {"grants", grants}},
-      format, out, PrintOwnGrants);
+  return PrintResult(JsonObject{{"id", TextAt(me, "id")},
+                                {"groups", ListAt(me, "groups")},
+                                {"grants", ListAt(me, "grants")}},
+                     format, out, PrintOwnGrants);
 }
 
 void AddSelfServiceCommands(Command& halo) {

@@ -39,12 +39,7 @@ struct ServiceTokenFlags {
 // Lists the tokens, or makes one if there is a body. The answer must have `member`.
 absl::StatusOr<JsonValue> CallServiceTokens(const ServerFlags& server, const char* member,
                                             const std::optional<std::string>& body = {}) {
-  auto answer = CallServer(server, "service-tokens", body);
-  if (IsRefusalWith(answer.status(), 404)) {
-    return absl::FailedPreconditionError(
-        "the server has no service tokens (404); check its URL, or upgrade halo-server");
-  }
-  return HavingMember(member, std::move(answer));
+  return HavingMember(member, CallServer(server, "service-tokens", body));
 }
 
 const char* ServiceTokenState(const JsonValue& token) {
@@ -171,24 +166,6 @@ absl::StatusOr<Grant> GrantOfTokenFlags(const ServiceTokenFlags& flags) {
   return Grant::Parse(members);
 }
 
-absl::StatusOr<JsonValue> RevokeTokenById(const ServerFlags& server, const std::string& id,
-                                          const std::string& reason) {
-  return HavingMember("revoked", CallServer(server, "service-tokens/" + id + "/revoke",
-                                            CanonicalJson(JsonObject{{"reason", reason}})));
-}
-
-// The secret of a token with another grant is never shown, even if its revocation fails.
-absl::Status CheckNewTokenHas(const Grant& grant, const JsonValue& row, const ServerFlags& server) {
-  if (GUARD("cli.token-confined", grant.is_for_control_plane() || GrantIn(row) == grant)) {
-    return absl::OkStatus();
-  }
-  const bool is_revoked =
-      RevokeTokenById(server, PercentEncode(TextAt(row, "id")), "it lacks its limits").ok();
-  return absl::FailedPreconditionError(
-      absl::StrFormat("the server ignored the limits of the token %s, %s; upgrade halo-server",
-                      Cell(row, "id"), is_revoked ? "which is now revoked" : "so revoke it"));
-}
-
 absl::Status ServiceTokensCreate(const ServiceTokenFlags& flags, Format format, std::ostream& out) {
   // An unset variable in a script must not give the longest life.
   if (flags.ttl.empty()) {
@@ -201,14 +178,7 @@ absl::Status ServiceTokensCreate(const ServiceTokenFlags& flags, Format format, 
   body["owner"] = flags.owner;
   body["description"] = flags.description;
   const auto made = CallServiceTokens(flags.server, "token", CanonicalJson(body));
-  if (IsRefusalWith(made.status(), 400) && !grant.is_for_control_plane()) {
-    if (const auto me = CallServer(flags.server, "me"); me.ok() && GrantsOfCaller(*me).empty()) {
-      return absl::FailedPreconditionError("the server is too old for the grant " +
-                                           grant.ToString() + "; upgrade halo-server");
-    }
-  }
   RETURN_IF_ERROR(made.status());
-  RETURN_IF_ERROR(CheckNewTokenHas(grant, ValueAt(*made, "serviceToken"), flags.server));
   absl::Status printed = PrintResult(made, format, out, PrintNewServiceToken);
   if (format != Format::kJson) {
     DescribeNewServiceToken(ValueAt(*made, "serviceToken"), flags.server);
@@ -221,8 +191,9 @@ absl::Status ServiceTokensRevoke(const ServiceTokenFlags& flags, Format format, 
     return absl::InvalidArgumentError("--reason must not be empty");
   }
   ASSIGN_OR_RETURN(const std::string id, ResolveServiceToken(flags));
-  return PrintResult(RevokeTokenById(flags.server, id, flags.reason), format, out,
-                     PrintServiceTokenEnd);
+  const auto answer = CallServer(flags.server, "service-tokens/" + id + "/revoke",
+                                 CanonicalJson(JsonObject{{"reason", flags.reason}}));
+  return PrintResult(HavingMember("revoked", answer), format, out, PrintServiceTokenEnd);
 }
 
 }  // namespace

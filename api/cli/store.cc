@@ -55,13 +55,8 @@ absl::StatusOr<std::string> FindStoreId(const StoreIdFlags& flags) {
     ASSIGN_OR_RETURN(const engine::Branch branch, ReadNewestBranch(store->journal()));
     return branch.store_id;
   }
-  const absl::StatusOr<JsonValue> answer = HavingMember("id", CallServer(flags.server, "store"));
-  if (IsRefusalWith(answer.status(), 404)) {
-    return absl::FailedPreconditionError(
-        "the server knows no store id (404); check its URL, or upgrade halo-server");
-  }
-  RETURN_IF_ERROR(answer.status());
-  return TextAt(*answer, "id");
+  ASSIGN_OR_RETURN(const JsonValue answer, HavingMember("id", CallServer(flags.server, "store")));
+  return TextAt(answer, "id");
 }
 
 absl::Status PrintStoreId(const StoreIdFlags& flags, Format format, std::ostream& out) {

@@ -127,7 +127,7 @@ struct ToggleEvaluation {
 
 absl::StatusOr<ToggleEvaluation> EvaluateTogglesOnServer(const ToggleEvalFlags& flags) {
   const std::string path = "toggles?" + QueryOfUser(flags) + "&ring=" + PercentEncode(flags.ring);
-  ASSIGN_OR_RETURN(const JsonValue answer, FetchNewerMember(flags.server, path, "preview"));
+  ASSIGN_OR_RETURN(const JsonValue answer, HavingMember("preview", CallServer(flags.server, path)));
   ToggleEvaluation evaluation;
   evaluation.ring = TextAt(answer, "preview.subject.ring");
   for (const JsonValue& decided : ListAt(answer, "preview.decisions")) {

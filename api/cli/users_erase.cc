@@ -68,9 +68,6 @@ absl::Status UsersErase(const UserErasureFlags& flags, Format format, std::ostre
   // The server reads its whole journal, which takes as long as a pull request may.
   const auto answer =
       HavingMember(flags.is_dry_run ? "erased" : "id", CallPolicyWriter(flags.server, path, body));
-  if (IsRefusalWith(answer.status(), 405)) {
-    return absl::FailedPreconditionError("the server cannot erase (405); upgrade halo-server");
-  }
   const bool only_asks = !flags.is_dry_run && !flags.confirmed;
   RETURN_IF_ERROR(
       PrintResult(answer, format, out, only_asks ? PrintWaitingErasure : PrintErasureReport));

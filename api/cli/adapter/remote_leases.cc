@@ -60,9 +60,9 @@ absl::StatusOr<engine::LeaseAnswer> RemoteLeases::Put(const std::string& name, J
     }
     return lease;
   }
-  // Once the route has worked, another refusal may come from a balancer or an older replica.
+  // Once the route has worked, another refusal may come from a balancer.
   if (!answer.is_temporary && (last_verdict_ == 0 || answer.status == 401)) {
-    give_up_(answer.error + (answer.status == 404 ? "; leases need release 0.5.0" : ""));
+    give_up_(answer.error);
   }
   return absl::UnavailableError(answer.error);
 }

@@ -93,7 +93,7 @@ void CheckBacklog(const ServerFlags& server, const std::set<std::string>& stuck_
     }
     findings.all.push_back({Grade::kSkip, "adapters",
                             "runners and overdue deletions are not checked; that needs an admin, "
-                            "and the API's port of a ready server of this release"});
+                            "and the API's port of a ready server"});
     return;
   }
   for (const JsonValue& adapter : ListAt(backlog, "adapters")) {

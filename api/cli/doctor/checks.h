@@ -35,7 +35,6 @@ struct Findings {
   std::string store_id;                                // It is set if the store was read.
   bool has_mirror = false;                             // A server has --mirror-url-file.
   std::map<std::string, GrantTargets> grant_targets;   // The keys are servers.
-  std::set<std::string> versions;                      // Live replicas have these.
   std::optional<std::set<std::string>> journal_kinds;  // It is set if the store was read.
 };
 
@@ -85,9 +84,6 @@ void NoteKindsOfJournal(engine::Journal& journal, Findings& findings);
 void CheckTeamsOfServer(const std::string& name, const ServerFlags& server, Findings& findings);
 void CheckTeamsOfPolicy(const policy::Policy& policy, const DoctorConfig& config,
                         Findings& findings);
-bool RefusesTeams(const std::string& version);
-inline constexpr char kWhenToAddTeams[] =
-    "Add identity.teams only after the last replica of 0.4.0 or older has gone.";
 
 // forge.cc
 void CheckForges(const DoctorFlags& flags, Findings& findings);

@@ -77,15 +77,10 @@ void JudgeVersions(const std::map<std::string, int>& replicas, Findings& finding
   std::string list;
   for (const auto& [version, count] : replicas) {
     absl::StrAppendFormat(&list, "%s%d of version %s", list.empty() ? "" : ", ", count, version);
-    findings.versions.insert(version);
   }
   if (replicas.size() > 1) {
-    std::string advice =
-        "Upgrade the others or go back. A stopped replica counts for up to a minute.";
-    if (std::ranges::any_of(findings.versions, RefusesTeams)) {
-      advice.append(" ").append(kWhenToAddTeams);
-    }
-    findings.Warn("versions", "the replicas differ: " + list, advice);
+    findings.Warn("versions", "the replicas differ: " + list,
+                  "Upgrade the others or go back. A stopped replica counts for up to a minute.");
   } else {
     findings.Ok("versions", replicas.empty() ? "no replica is running" : "replicas: " + list);
   }

@@ -71,11 +71,6 @@ void CheckTenantsHaveTeams(const ServerFlags& server, Findings& findings) {
 
 }  // namespace
 
-bool RefusesTeams(const std::string& version) {
-  return std::ranges::any_of(std::array{"unknown", "0.1.", "0.2.", "0.3.", "0.4."},
-                             [&version](const char* old) { return version.starts_with(old); });
-}
-
 void NoteKindsOfJournal(engine::Journal& journal, Findings& findings) {
   auto only_kinds = projections::MainProjections();
   std::erase_if(only_kinds, [](const auto& one) { return one->stream() != schemas::kKindsStream; });
@@ -96,7 +91,7 @@ void NoteKindsOfJournal(engine::Journal& journal, Findings& findings) {
 void CheckTeamsOfServer(const std::string& name, const ServerFlags& server, Findings& findings) {
   const JsonValue me = CallServer(server, "me").value_or(JsonValue());
   // A confined caller sees only some of the kinds.
-  if (GrantsOfCaller(me).empty() || std::ranges::count(NamesAt(me, "permissions"), "read") == 0) {
+  if (std::ranges::count(NamesAt(me, "permissions"), "read") == 0) {
     return;
   }
   const JsonValue served = CallServer(server, "policy").value_or(JsonValue());
@@ -118,10 +113,6 @@ void CheckTeamsOfPolicy(const policy::Policy& policy, const DoctorConfig& config
   if (!MapAt(policy.root.json, "identity").contains("teams")) {
     return;
   }
-  if (std::ranges::any_of(findings.versions, RefusesTeams)) {
-    findings.Fail("teams", "an older replica refuses the whole policy for its identity.teams",
-                  kWhenToAddTeams);
-  }
   for (const policy::Issue& issue : policy.issues) {
     JudgeIssueOfTeams(issue.path, issue.message, findings);
   }
@@ -129,18 +120,16 @@ void CheckTeamsOfPolicy(const policy::Policy& policy, const DoctorConfig& config
   if (places.empty() && config.grant_targets) {
     places[config.path] = *config.grant_targets;
   }
-  const std::string advice = findings.versions.empty() ? kWhenToAddTeams : "";
   if (places.empty()) {
     findings.all.push_back(
         {Grade::kSkip, "teams",
-         "dimensions and kinds are not checked; that needs --config, or --server and a viewer",
-         advice});
+         "dimensions and kinds are not checked; that needs --config, or --server and a viewer"});
   }
   for (const auto& [place, targets] : places) {
     for (const policy::Team& team : policy.identity.teams) {
       JudgeGrantOfTeam(team.grant, place, targets, findings);
     }
-    findings.all.push_back({Grade::kOk, "teams", "identity.teams fits " + place, advice});
+    findings.Ok("teams", "identity.teams fits " + place);
   }
 }
 

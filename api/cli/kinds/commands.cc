@@ -106,8 +106,7 @@ absl::StatusOr<std::string> PathOfKind(const JsonValue& list, const std::string&
 }
 
 absl::Status List(const KindFlags& flags, Format format, std::ostream& out) {
-  return PrintResult(HavingMember("kinds", CallServer(flags.server, "kinds")), format, out,
-                     PrintKinds);
+  return PrintResult(ReadKinds(flags.server), format, out, PrintKinds);
 }
 
 absl::Status Get(const KindFlags& flags, Format format, std::ostream& out) {
@@ -128,14 +127,7 @@ absl::Status Delete(const KindFlags& flags, Format format, std::ostream& out) {
 }  // namespace
 
 absl::StatusOr<JsonValue> ReadKinds(const ServerFlags& server) {
-  auto list = HavingMember("kinds", CallServer(server, "kinds"));
-  const auto is_old = [](const JsonValue& kind) { return TextAt(kind, "source").empty(); };
-  if (list.ok() ? std::ranges::any_of(ListAt(*list, "kinds"), is_old)
-                : IsRefusalWith(list.status(), 404)) {
-    return absl::FailedPreconditionError(
-        "the server cannot show or change a kind; check its URL, or upgrade halo-server");
-  }
-  return list;
+  return HavingMember("kinds", CallServer(server, "kinds"));
 }
 
 absl::StatusOr<JsonValue> ReadDefinition(const ServerFlags& server, const JsonValue& list,

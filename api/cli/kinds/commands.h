@@ -21,7 +21,7 @@ struct KindFlags : resources::FileFlags {
 
 absl::Status Apply(const KindFlags& flags, Format format, std::ostream& out);
 
-// Returns the answer of /api/v1/kinds. Fails if the server is too old to define kinds.
+// Returns the answer of /api/v1/kinds.
 absl::StatusOr<JsonValue> ReadKinds(const ServerFlags& server);
 // Returns the definition of one of those kinds. `typed` is its name or its plural, in any case.
 absl::StatusOr<JsonValue> ReadDefinition(const ServerFlags& server, const JsonValue& list,

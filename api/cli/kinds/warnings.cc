@@ -4,7 +4,6 @@
 
 #include "api/cli/kinds/crd.h"
 #include "api/common/json_path.h"
-#include "api/spec_schema/kind_definition.h"
 
 namespace api::cli::kinds {
 namespace {
@@ -36,25 +35,10 @@ void AddMissingReferences(const PlannedChange& change, std::vector<std::string>&
   }
 }
 
-// Release 0.5.0 answers with neither `warnings` nor `effects`.
-void AddForOlderServer(const PlannedChange& change, std::vector<std::string>& warnings) {
-  if (const auto wanted = KindDefinition::Parse(CanonicalJson(change.wanted));
-      wanted.ok() && wanted->schema != nullptr) {
-    std::ranges::copy(wanted->schema->warnings(), std::back_inserter(warnings));
-  }
-  if (change.resources > 0 && TextAt(change.preview, "result") != "unchanged") {
-    warnings.push_back("the server is too old to say all that the change does to " +
-                       ResourcesOf(change));
-  }
-}
-
 }  // namespace
 
 std::vector<std::string> WarningsOf(const PlannedChange& change) {
   std::vector<std::string> warnings = NamesAt(change.preview, "warnings");
-  if (ValueAt(change.preview, "effects").is_null()) {
-    AddForOlderServer(change, warnings);
-  }
   AddOtherGroup(change, warnings);
   AddMissingReferences(change, warnings);
   return warnings;

@@ -12,8 +12,7 @@ JsonObject SpecDefaults::Expected(const Node& node) {
   JsonObject wanted = node.Wanted();
   JsonValue& spec = wanted.at("spec");
   // A spec that does not change gets no new defaults.
-  if (!client_.may_apply_defaults() || node.live.is_null() ||
-      JsonEquals(spec, ValueAt(node.live, "spec"))) {
+  if (node.live.is_null() || JsonEquals(spec, ValueAt(node.live, "spec"))) {
     return wanted;
   }
   if (const KnownSchema& schema = SchemaOf(*node.kind); !schema) {
@@ -27,12 +26,9 @@ JsonObject SpecDefaults::Expected(const Node& node) {
     if (JsonValue filled = stored;
         !JsonEquals(stored, spec) && (*schema)->ApplyDefaults(filled).ok() &&
         JsonEquals(filled, spec) &&
-        !GUARD("cli.kept-spec", (*schema)->Check(spec, CanonicalJson(stored)).empty())) {
-      if ((*schema)->CheckChange(spec, CanonicalJson(stored)).errors.empty()) {
-        FillByDryRun(node, spec);  // Release 0.5.0 also refuses unchanged values.
-      } else {
-        spec = stored;
-      }
+        !GUARD("cli.kept-spec",
+               (*schema)->CheckChange(spec, CanonicalJson(stored)).errors.empty())) {
+      spec = stored;
     }
   }
   return wanted;

@@ -39,7 +39,7 @@ std::string WaitingOwnerOf(const Node& node, DeletionForecast& forecast) {
   }
   for (const Node* at = &node; at->owner != nullptr; at = at->owner) {
     const Node& owner = *at->owner;
-    if (owner.live.is_null() || !forecast.Cascades(*at->kind, *owner.kind, owner.live)) {
+    if (owner.live.is_null() || !Cascades(*at->kind)) {
       break;
     }
     if (owner.document != nullptr && forecast.MayWait(*owner.kind, owner.live)) {
@@ -56,8 +56,7 @@ absl::StatusOr<std::vector<Doomed>> DoomedByFiles(ResourceClient& client,
   ASSIGN_OR_RETURN(const std::vector<Node*> nodes, plan.Make(std::move(documents)));
   std::vector<Doomed> doomed;
   DeletionForecast forecast(client);
-  const bool is_at_once = GUARD("cli.delete-with-owner",
-                                flags.skips_delay || flags.forces || !client.may_delay_deletions());
+  const bool is_at_once = GUARD("cli.delete-with-owner", flags.skips_delay || flags.forces);
   for (const Node* node : nodes) {
     if (!node->live.is_null()) {
       doomed.push_back({node->label(), node->kind, node->live,
@@ -98,7 +97,7 @@ absl::StatusOr<const char*> DeleteOne(ResourceClient& client, Doomed& doomed,
   // Only an admin may skip a delay, so --force asks for that only where there is one.
   const bool skips_delay =
       flags.skips_delay ||
-      (flags.forces && client.may_delay_deletions() && client.has_dry_runs() &&
+      (flags.forces &&
        IsWaiting(client.Change("DELETE", path + "?dryRun=All", nullptr).value_or(Reply()).body));
   const absl::StatusOr<Reply> reply =
       client.Change("DELETE", path + (skips_delay ? "?now=true" : ""), nullptr);

@@ -6,15 +6,6 @@
 
 namespace api::cli::resources {
 
-bool DeletionForecast::Cascades(const Kind& child_kind, const Kind& owner_kind,
-                                const JsonValue& owner) {
-  using enum projections::OnParentDelete;
-  // Release 0.4.0 does not tell the rule, but a child that restricts makes the dry run fail.
-  return GUARD("cli.cascade-rule", child_kind.on_parent_delete == kUnset)
-             ? !DryRun(owner_kind, owner).is_null()
-             : child_kind.on_parent_delete == kCascade;
-}
-
 bool DeletionForecast::MayWait(const Kind& kind, const JsonValue& resource) {
   const JsonValue& after = DryRun(kind, resource);
   return after.is_null() ? CanBeDelayed(kind, client_.kinds()) : IsWaiting(after);
@@ -22,11 +13,15 @@ bool DeletionForecast::MayWait(const Kind& kind, const JsonValue& resource) {
 
 const JsonValue& DeletionForecast::DryRun(const Kind& kind, const JsonValue& resource) {
   const auto [entry, is_new] = dry_runs_.try_emplace(PathOf(kind, resource));
-  if (is_new && client_.has_dry_runs()) {
+  if (is_new) {
     entry->second =
         client_.Change("DELETE", entry->first + "?dryRun=All", nullptr).value_or(Reply()).body;
   }
   return entry->second;
+}
+
+bool Cascades(const Kind& child_kind) {
+  return child_kind.on_parent_delete == projections::OnParentDelete::kCascade;
 }
 
 bool CanBeDelayed(const Kind& kind, const std::vector<Kind>& kinds) {

@@ -357,7 +357,8 @@ absl::StatusOr<JsonValue> Plan::Choose(const std::vector<const JsonValue*>& foun
 
 absl::Status Plan::Register(Node& node) {
   if (!IsDeleting(node.document->value)) {
-    // An older server gives a new resource the tenant of the headers, whatever its document says.
+    // With an operator's token, a new resource gets the tenant of the headers, whatever its
+    // document says.
     if (purpose_ == Purpose::kApply && node.live.is_null() && client_.named_dimensions() > 0 &&
         MapAt(node.document->value, "tenancy").size() > client_.named_dimensions()) {
       return node.document->Refuse("tenancy",

@@ -6,7 +6,6 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/status_message.h"
 #include "engine/base/text.h"
 
 namespace api::cli::resources {
@@ -33,14 +32,6 @@ absl::StatusOr<bool> PreviewAndAsk(const ConsentFlags& flags, const PreviewPrint
     return absl::CancelledError("nothing was changed");
   }
   return true;
-}
-
-absl::Status ExplainOlderServer(const absl::Status& status) {
-  const std::string message = engine::MessageOf(status);
-  if (absl::IsNotFound(status) && message.find("with id=") == std::string::npos) {
-    return absl::FailedPreconditionError(message + "; the server may be older than this command");
-  }
-  return status;
 }
 
 }  // namespace api::cli::resources

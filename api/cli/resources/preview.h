@@ -17,9 +17,6 @@ using PreviewPrinter = std::function<void(Format format, std::ostream& out)>;
 absl::StatusOr<bool> PreviewAndAsk(const ConsentFlags& flags, const PreviewPrinter& preview,
                                    Format format, std::ostream& out);
 
-// Returns the failure with advice if it means that the server lacks the route.
-absl::Status ExplainOlderServer(const absl::Status& status);
-
 // A preview of a restore ends with this line.
 inline constexpr char kRestoreWarning[] =
     "Halo restores the record, not what it describes: adapters may have torn that down, and then "

@@ -5,6 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/cli/resources/deletion_forecast.h"
 #include "api/cli/resources/targets.h"
 #include "api/cli/resources/tenant_checks.h"
 #include "api/cli/terminal.h"
@@ -40,9 +41,6 @@ std::string LabelWithTenant(const JsonValue& resource) {
 }
 
 absl::Status Pruner::Find(const Selector& selector, Access access) {
-  if (!client_.has_dry_runs()) {
-    return absl::FailedPreconditionError("--prune needs a server with undo, 0.4.0 or newer");
-  }
   const auto is_selected = [&selector](const Node* node) { return IsSelected(*node, selector); };
   if (!GUARD("cli.prune-empty", std::ranges::any_of(nodes_, is_selected))) {
     return absl::FailedPreconditionError(
@@ -220,7 +218,7 @@ Pruner::Surplus& Pruner::RootOf(Surplus& one) {
   if (GUARD("cli.prune-with-owner", owner == nullptr)) {
     return one;
   }
-  return forecast_.Cascades(*one.kind, *owner->kind, owner->resource) ? RootOf(*owner) : one;
+  return Cascades(*one.kind) ? RootOf(*owner) : one;
 }
 
 // Children and referrers come first.

@@ -4,7 +4,6 @@
 
 #include <ostream>
 
-#include "api/cli/resources/deletion_forecast.h"
 #include "api/cli/resources/plan.h"
 #include "api/cli/resources/selector.h"
 #include "api/cli/resources/undo_span.h"
@@ -60,7 +59,6 @@ class Pruner {
   std::set<std::string> described_;
   std::set<std::string> scheduled_;  // They wait for their own deletion or for an owner's.
   std::map<std::string, Surplus> surplus_;
-  DeletionForecast forecast_{client_};
   std::vector<const Surplus*> roots_;
 };
 

@@ -80,19 +80,13 @@ absl::Status Rehearsal::Check(Node& node) {
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(CheckUnchanged(node));
-  if (has_given_up_) {
+  if (!client_.has_dry_runs()) {
     return defaults_.Validate(node);
-  }
-  if (!GUARD("cli.dry-run-known", client_.has_dry_runs())) {
-    if (flags_.is_dry_run) {
-      WarnOnce("the server is too old for dry runs, so it has checked no spec");
-    }
-    return absl::OkStatus();
   }
   if (!only_reads_ || !client_.LacksRight(Access::kEdit, *node.kind)) {
     absl::Status status = node.live.is_null() ? AskAboutCreate(node) : AskAboutPatch(node);
     if (!only_reads_ || !absl::IsPermissionDenied(status)) {
-      return has_given_up_ ? defaults_.Validate(node) : status;
+      return client_.has_dry_runs() ? status : defaults_.Validate(node);
     }
   }
   return defaults_.Validate(node);
@@ -108,7 +102,6 @@ bool Rehearsal::GivesUpAfter(const absl::Status& answer) {
   WarnOnce("the server has not checked the changes, because a dry run failed: " +
            engine::MessageOf(answer));
   client_.GiveUpDryRuns();
-  has_given_up_ = true;
   return true;
 }
 
@@ -132,7 +125,7 @@ absl::Status Rehearsal::CheckUnknownOwners(const Node& node) {
   }
   if (!waiting.ok()) {
     // To create or restore a resource holds back the deletion of its owners.
-    if (IsYetToCome(&node) || has_given_up_) {
+    if (IsYetToCome(&node) || !client_.has_dry_runs()) {
       return absl::OkStatus();
     }
     absl::Status answer = AskWhetherOwnersStay(client_, node.id());

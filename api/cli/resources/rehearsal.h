@@ -40,7 +40,6 @@ class Rehearsal {
   SpecDefaults& defaults_;
   const ApplyFlags& flags_;
   bool only_reads_ = false;
-  bool has_given_up_ = false;  // No more dry runs are sent.
   std::set<std::string> warnings_;
   std::set<std::string> restored_ids_;    // The run cancels their deletions.
   std::set<const Node*> staying_owners_;  // Neither they nor their owners wait.

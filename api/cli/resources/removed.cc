@@ -31,11 +31,8 @@ absl::StatusOr<std::string> IdOfOwner(ResourceClient& client, const Kind& kind,
 }
 
 absl::Status AddRemoved(ResourceClient& client, const std::string& query, Deleted& deleted) {
-  const absl::StatusOr<Reply> reply = client.Get("resources/removed?" + query);
-  if (!reply.ok()) {
-    return absl::IsNotFound(reply.status()) ? absl::OkStatus() : reply.status();
-  }
-  for (const JsonValue& removal : ListAt(reply->body, "items")) {
+  ASSIGN_OR_RETURN(const Reply reply, client.Get("resources/removed?" + query));
+  for (const JsonValue& removal : ListAt(reply.body, "items")) {
     if (!client.IsOfNamedTenant(ValueAt(removal, "resource"))) {
       return absl::PermissionDeniedError(kTenantIgnored);
     }
@@ -46,15 +43,12 @@ absl::Status AddRemoved(ResourceClient& client, const std::string& query, Delete
     resource["etag"] = absl::StrFormat("\"%.0f-0\"", NumberAt(removal, "position"));
     deleted.items.emplace_back(std::move(resource));
   }
-  deleted.is_complete = deleted.is_complete && FlagAt(reply->body, "complete");
+  deleted.is_complete = deleted.is_complete && FlagAt(reply.body, "complete");
   return absl::OkStatus();
 }
 
 absl::Status AddWaiting(ResourceClient& client, const Kind& kind, const std::string& search,
                         Deleted& deleted) {
-  if (!client.may_delay_deletions()) {
-    return absl::OkStatus();
-  }
   ASSIGN_OR_RETURN(Found found, client.List(kind.plural, {.search = search, .is_brief = true}));
   for (JsonValue& item : found.items) {
     if (IsWaiting(item)) {

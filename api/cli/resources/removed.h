@@ -15,8 +15,7 @@ struct Deleted {
   bool is_complete = true;
 };
 
-// `typed` is NAME or OWNER/NAME, and an empty NAME means all. A name may be a whole id. An older
-// server shows only the resources that are being deleted.
+// `typed` is NAME or OWNER/NAME, and an empty NAME means all. A name may be a whole id.
 absl::StatusOr<Deleted> ListDeleted(ResourceClient& client, const Kind& kind,
                                     const std::string& typed);
 

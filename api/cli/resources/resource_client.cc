@@ -25,8 +25,8 @@ namespace {
 
 constexpr char kRoot[] = "/api/hyperfleet/v1/";
 constexpr char kBriefFields[] =
-    "kind,name,generation,tenancy,owner_references,created_time,deleted_time,status.conditions";
-constexpr char kDelayFields[] = ",delete_after,delete_requested_by,delete_refusal";
+    "kind,name,generation,tenancy,owner_references,created_time,deleted_time,status.conditions,"
+    "delete_after,delete_requested_by,delete_refusal";
 // The server gives up after 30 s, and its answer says more than a timeout here would.
 constexpr std::chrono::seconds kRequestTime(35);
 constexpr std::chrono::seconds kRetryTime(30);
@@ -95,7 +95,7 @@ Kind KindIn(const JsonValue& document, std::string_view plural, const JsonValue&
   return kind;
 }
 
-// The document needs no credential, and every released server has it.
+// The document needs no credential.
 std::vector<Kind> KindsIn(const JsonValue& document) {
   const JsonObject& paths = MapAt(document, "paths");
   std::vector<Kind> kinds;
@@ -114,13 +114,6 @@ std::vector<Kind> KindsIn(const JsonValue& document) {
     }
   }
   return kinds;
-}
-
-// Only a server with grants takes a `tenancy` in a create.
-bool DescribesGrants(const JsonValue& document) {
-  return std::ranges::any_of(MapAt(document, "paths"), [&document](const auto& path) {
-    return !ValueAt(FieldsOfCreate(document, path.value()), "tenancy").is_null();
-  });
 }
 
 bool HasHeader(const TransferRequest& request, std::string_view name) {
@@ -161,15 +154,17 @@ absl::Status ResourceClient::Open(const ClientFlags& flags) {
   RETURN_IF_ERROR(AddTenant(flags.tenant));
   TransferRequest request = base_;
   request.url += std::string(kRoot) + "openapi";
-  const absl::StatusOr<Reply> reply = Attempt(calls_, "GET", std::move(request));
-  if (absl::IsNotFound(reply.status()) || (reply.ok() && MapAt(reply->body, "paths").empty())) {
+  absl::StatusOr<Reply> reply = Attempt(calls_, "GET", std::move(request));
+  if (!reply.ok() && !absl::IsNotFound(reply.status())) {
+    return reply.status();
+  }
+  const JsonValue document = std::move(reply).value_or(Reply()).body;
+  RETURN_IF_ERROR(CheckServerRelease(document));
+  // Another program with these routes, such as HyperFleet's server, would carry a dry run out.
+  if (!GUARD("cli.dry-run-known", MapAt(document, "components.parameters").contains("DryRun"))) {
     return absl::FailedPreconditionError(base_.url + " does not serve Halo's resource API");
   }
-  RETURN_IF_ERROR(reply.status());
-  kinds_ = KindsIn(reply->body);
-  server_has_grants_ = DescribesGrants(reply->body);
-  may_delay_deletions_ = server_has_grants_;
-  has_dry_runs_ = MapAt(reply->body, "components.parameters").contains("DryRun");
+  kinds_ = KindsIn(document);
   return FindDimensions(flags.tenant);
 }
 
@@ -232,12 +227,9 @@ void ResourceClient::AddDimensionHeaders() {
   base_.headers = std::move(headers);
 }
 
-// An older server would count an issuer's token on this route as a failed attempt.
 const JsonValue& ResourceClient::Me() {
   if (!me_) {
-    me_ = server_has_grants_
-              ? Attempt(calls_, "GET", RequestTo("/api/v1/me")).value_or(Reply()).body
-              : JsonValue();
+    me_ = Attempt(calls_, "GET", RequestTo("/api/v1/me")).value_or(Reply()).body;
   }
   return *me_;
 }
@@ -310,7 +302,7 @@ absl::StatusOr<Reply> ResourceClient::Attempt(KeptConnection& connection, const 
     if (answer->status == 403 && (words.find("header") != std::string::npos ||
                                   words.find(kTenantHeader) != std::string::npos)) {
       absl::StrAppendFormat(&words, " (--tenant %s=VALUE names a tenant)",
-                            server_has_grants_ && why_anonymous_.ok() ? "KEY" : "HEADER");
+                            why_anonymous_.ok() ? "KEY" : "HEADER");
     }
     was_dry_run_judged_ =
         answer->status < 500 && !connection.Header(std::string(kDryRunHeader).c_str()).empty();
@@ -330,7 +322,7 @@ TransferRequest ResourceClient::RequestTo(const std::string& path,
   projections::Tenancy named = dimensions_;
   named.insert(tenant.begin(), tenant.end());
   // A configuration may have given this name to the header of a dimension.
-  if (server_has_grants_ && !named.empty() && !HasHeader(request, kTenantHeader)) {
+  if (!named.empty() && !HasHeader(request, kTenantHeader)) {
     request.headers.emplace_back(kTenantHeader, projections::TenancyText(named));
   }
   return request;
@@ -393,24 +385,15 @@ absl::StatusOr<Reply> ResourceClient::PostToControlPlane(const std::string& path
 
 absl::StatusOr<Reply> ResourceClient::GetPage(const std::string& plural, const Query& query,
                                               const std::string& cursor) {
-  const std::string fields = std::string(kBriefFields) + (may_delay_deletions_ ? kDelayFields : "");
   std::string form = EncodeForm({{"size", "100"},
                                  {"search", query.search},
                                  {"as_of", query.as_of},
-                                 {"fields", query.is_brief ? fields : ""}});
+                                 {"fields", query.is_brief ? kBriefFields : ""}});
   if (!query.ref_type.empty()) {
     form +=
         "&" + EncodeForm({{"ref_type", query.ref_type}, {"ref_target_id", query.ref_target_id}});
   }
-  absl::StatusOr<Reply> page =
-      Get(absl::StrFormat("%s?%s&cursor=%s", plural, form, PercentEncode(cursor)));
-  // During an upgrade, an older replica may answer.
-  if (may_delay_deletions_ &&
-      engine::MessageOf(page.status()).find("no field 'delete_") != std::string::npos) {
-    may_delay_deletions_ = false;
-    return GetPage(plural, query, cursor);
-  }
-  return page;
+  return Get(absl::StrFormat("%s?%s&cursor=%s", plural, form, PercentEncode(cursor)));
 }
 
 absl::StatusOr<Found> ResourceClient::List(const std::string& plural, const Query& query) {

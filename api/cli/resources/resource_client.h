@@ -53,7 +53,8 @@ struct Found {
 // kOutOfRange (410), kAborted (412), kPermissionDenied (401, 403, 429) or kFailedPrecondition.
 class ResourceClient {
  public:
-  // Reads the server's kinds. It must come first, and it fails at once if the server is away.
+  // Reads the server's kinds. It must come first, and it fails at once if the server is away or
+  // too old.
   absl::Status Open(const ClientFlags& flags);
 
   const std::vector<Kind>& kinds() const { return kinds_; }
@@ -84,21 +85,17 @@ class ResourceClient {
   // Returns how many dimensions --tenant names, with those that the caller's grants add to them.
   std::size_t named_dimensions() const { return named_dimensions_; }
 
-  // Returns the answer of /api/v1/me, which it asks for once. That is null if the server has no
-  // grants or does not tell them.
+  // Returns the answer of /api/v1/me, which it asks for once. That is null if the server does not
+  // give one.
   const JsonValue& Me();
-  // Whether the server says that it has tenants, which release 0.4.0 and older never do.
+  // Whether the server says that it has tenants.
   bool HasTenants() { return TenantOptionsIn(Me()).enabled; }
-  // Release 0.3.0 and older would carry a dry run out.
+  // It is false after GiveUpDryRuns, so that a command does not repeat a dry run that has failed.
   bool has_dry_runs() const { return has_dry_runs_; }
   // Whether Halo itself has judged and refused the last request as a dry run. A gateway's refusal
   // and an outage say nothing about the change.
   bool was_dry_run_judged() const { return was_dry_run_judged_; }
   void GiveUpDryRuns() { has_dry_runs_ = false; }
-  // Release 0.4.0 and older apply no defaults of a schema.
-  bool may_apply_defaults() const { return server_has_grants_; }
-  // Release 0.4.0 and older delay no deletion.
-  bool may_delay_deletions() const { return may_delay_deletions_; }
   // Returns the answer of /api/v1/kinds/KIND, or null if the server does not give one.
   JsonValue DefinitionOf(const Kind& kind);
   // Whether the caller's grants are known, and none allows `access` to the kind in any tenant.
@@ -123,10 +120,8 @@ class ResourceClient {
   std::vector<std::pair<std::string, std::string>> tenant_values_;
   projections::Tenancy dimensions_;  // --tenant names these by their keys.
   std::size_t named_dimensions_ = 0;
-  bool server_has_grants_ = false;
-  bool has_dry_runs_ = false;
+  bool has_dry_runs_ = true;
   bool was_dry_run_judged_ = false;
-  bool may_delay_deletions_ = false;
   std::optional<JsonValue> me_;
   std::vector<Kind> kinds_;
   engine::Deadline deadline_ = engine::Deadline::Infinite();
@@ -135,8 +130,7 @@ class ResourceClient {
 };
 
 inline constexpr char kTenantIgnored[] =
-    "the server ignored --tenant; check its name against server.tenant, and give a header's "
-    "name to release 0.4.0 or older";
+    "the server ignored --tenant; check its name against server.tenant";
 
 // One search has room for this many ids beside other terms.
 inline constexpr std::size_t kIdsPerSearch = 50;

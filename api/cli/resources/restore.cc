@@ -123,10 +123,9 @@ absl::Status Restore(const RestoreFlags& flags, Format format, std::ostream& out
   if (etag.empty()) {
     etag = client.Get(path + "?fields=id").value_or(Reply()).etag;
   }
-  const absl::StatusOr<Reply> planned =
-      client.Change("POST", path + "/restore?dryRun=All", JsonObject());
-  RETURN_IF_ERROR(ExplainOlderServer(planned.status()));
-  const auto preview = std::bind_front(PrintRestorePreview, deleted, planned->body);
+  ASSIGN_OR_RETURN(const Reply planned,
+                   client.Change("POST", path + "/restore?dryRun=All", JsonObject()));
+  const auto preview = std::bind_front(PrintRestorePreview, deleted, planned.body);
   if (const auto goes_on = PreviewAndAsk(flags, preview, format, out); !goes_on.value_or(false)) {
     return goes_on.status();
   }

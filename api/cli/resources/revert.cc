@@ -56,11 +56,10 @@ absl::Status Revert(const RevertFlags& flags, Format format, std::ostream& out) 
   const std::string path = "resources/" + PercentEncode(TextAt(resource, "id"));
   ASSIGN_OR_RETURN(const Reply current, client.Get(path));
   ASSIGN_OR_RETURN(const JsonValue body, RevertBodyOf(client, flags, path, current.body));
-  const absl::StatusOr<Reply> planned =
-      client.Change("POST", path + "/revert?dryRun=All", body, current.etag);
-  RETURN_IF_ERROR(ExplainOlderServer(planned.status()));
+  ASSIGN_OR_RETURN(const Reply planned,
+                   client.Change("POST", path + "/revert?dryRun=All", body, current.etag));
   const JsonArray differences =
-      DifferencesOf(WritablePart(current.body), WritablePart(planned->body));
+      DifferencesOf(WritablePart(current.body), WritablePart(planned.body));
   if (differences.empty()) {
     return PrintOutcome(label, resource, "unchanged", format, out);
   }
@@ -74,7 +73,7 @@ absl::Status Revert(const RevertFlags& flags, Format format, std::ostream& out) 
     }
     to << label << TenantNote(TenancyAt(resource, "tenancy"), to) << " would change\n";
     PrintDifferenceLines(
-        DifferencesOf(WritablePart(current.body), WritablePart(planned->body), flags.mask.words()),
+        DifferencesOf(WritablePart(current.body), WritablePart(planned.body), flags.mask.words()),
         to);
   };
   if (const auto goes_on = PreviewAndAsk(flags, preview, format, out); !goes_on.value_or(false)) {

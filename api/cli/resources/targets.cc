@@ -54,16 +54,13 @@ std::vector<std::string> SearchesForName(const std::string& name, const Lookup& 
   return searches;
 }
 
-// Once `prod` is gone, its name must not stand for `prod-eu`. Release 0.3.0 and older cannot tell.
+// Once `prod` is gone, its name must not stand for `prod-eu`.
 absl::Status CheckNeverRemoved(ResourceClient& client, const Kind& kind, const std::string& name,
                                const std::string& owner_id) {
-  const absl::StatusOr<Reply> removed = client.Get(
-      "resources/removed?" +
-      EncodeForm({{"kind", kind.kind}, {"name", name}, {"owner_id", owner_id}, {"limit", "1"}}));
-  if (!removed.ok()) {
-    return absl::IsNotFound(removed.status()) ? absl::OkStatus() : removed.status();
-  }
-  return GUARD("cli.removed-prefix", ListAt(removed->body, "items").empty())
+  const std::string query =
+      EncodeForm({{"kind", kind.kind}, {"name", name}, {"owner_id", owner_id}, {"limit", "1"}});
+  ASSIGN_OR_RETURN(const Reply removed, client.Get("resources/removed?" + query));
+  return GUARD("cli.removed-prefix", ListAt(removed.body, "items").empty())
              ? absl::OkStatus()
              : absl::NotFoundError(absl::StrFormat("there is no %s \"%s\"; it was deleted",
                                                    engine::LowerCase(kind.kind), name));

@@ -44,7 +44,8 @@ absl::StatusOr<Tenancy> ProbeTenant(ResourceClient& client, const Tenancy& tenan
     return Tenancy();
   }
   RETURN_IF_ERROR(reply.status());
-  // An older server answers for the caller's tenant, and would create the resource there.
+  // If a gateway drops the header that names the tenant, the server answers for the caller's own,
+  // and would create the resource there.
   for (const JsonValue& item : ListAt(reply->body, "items")) {
     if (!GUARD("cli.tenancy-ignored", AreCompatible(TenancyAt(item, "tenancy"), tenant))) {
       return absl::PermissionDeniedError(
@@ -85,7 +86,7 @@ absl::Status RehearseCreate(ResourceClient& client, Node& node, TenantProbes& pr
     node.new_tenant = known->second;
     return absl::OkStatus();
   }
-  if (!client.has_dry_runs() || (node.owner != nullptr && node.owner->live.is_null()) ||
+  if ((node.owner != nullptr && node.owner->live.is_null()) ||
       (!client.HasTenants() && client.named_dimensions() == 0 && node.new_tenant.empty())) {
     return absl::OkStatus();
   }

@@ -108,9 +108,8 @@ absl::Status Undo(const UndoFlags& flags, Format format, std::ostream& out) {
   if (flags.until) {
     body["until"] = PointOfUndo(*flags.until);
   }
-  const absl::StatusOr<Reply> planned = client.PostToControlPlane("undo?dryRun=All", body);
-  RETURN_IF_ERROR(ExplainOlderServer(planned.status()));
-  const JsonValue& plan = planned->body;
+  ASSIGN_OR_RETURN(const Reply planned, client.PostToControlPlane("undo?dryRun=All", body));
+  const JsonValue& plan = planned.body;
   RETURN_IF_ERROR(CheckPlanIsOfTenant(client, plan));
   if (ListAt(plan, "changes").empty()) {
     PrintUndoPlan(plan, flags.mask, /*rebuilds=*/false, format, out);

@@ -9,7 +9,7 @@ namespace api::cli::resources {
 
 absl::StatusOr<JsonValue> FindWaitingOwner(ResourceClient& client, std::string owner_id,
                                            const std::set<std::string>& ignored) {
-  while (client.may_delay_deletions() && !owner_id.empty()) {
+  while (!owner_id.empty()) {
     ASSIGN_OR_RETURN(Reply owner, client.Get("resources/" + PercentEncode(owner_id)));
     if (IsWaiting(owner.body) && !GUARD_AGAINST("cli.restored-owner", ignored.contains(owner_id))) {
       return std::move(owner.body);

@@ -139,7 +139,7 @@ TEST_P(CliLoginTest, AServerThatCannotLogInIsNamed) {
   api::Transport mock({});
   const std::string url = "http://" + Must(mock.Listen("127.0.0.1:0", router));
   mock.Start();
-  EXPECT_THAT(Run("halo login " + url), AllOf(StartsWith("1 "), HasSubstr("is too old")));
+  EXPECT_THAT(Run("halo login " + url), AllOf(StartsWith("1 "), HasSubstr("offers no login")));
   EXPECT_THAT(Run("halo login " + url + "/odd"), HasSubstr("no http address"));
   EXPECT_THAT(Run("halo login http://me:secret@" + url.substr(7)),
               AllOf(HasSubstr("must have an https URL"), Not(HasSubstr("secret"))));

@@ -170,16 +170,5 @@ TEST_P(KindEffectsTest, ACascadeIsNamedWithItsChildren) {
   EXPECT_THAT(Warnings("parent_kind: Channel"), HasSubstr("no longer deletes 1 resource"));
 }
 
-TEST(KindWarningsTest, AnOlderServersSilenceIsNotTakenForHarmlessness) {
-  const api::JsonValue wanted = api::ParseJson(R"({"kind":"A","plural":"as","schema":
-      {"type":"object","x-kubernetes-validations":[{"rule":"self != ''"}]}})")
-                                    .value.value_or(nullptr);
-  const api::JsonValue preview = api::JsonObject{{"result", "changed"}};
-  const api::JsonValue live;
-  EXPECT_THAT(api::cli::kinds::WarningsOf({wanted, live, preview, 2}),
-              testing::ElementsAre(HasSubstr("literal of type string"),
-                                   HasSubstr("too old to say all that the change does to 2")));
-}
-
 }  // namespace
 }  // namespace resource_cli

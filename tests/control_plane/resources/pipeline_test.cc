@@ -219,20 +219,62 @@ TEST_P(PipelineCommandTest, ASpecWithAnOutdatedValueGetsNewDefaultsAndOtherChang
   EXPECT_EQ(Sh("halo apply -f in.yaml"), "0 database/old configured\n");
 }
 
-TEST_P(PipelineCommandTest, AnOlderServerGetsNoDryRunAndNoNewField) {
+// Answers the requests for both OpenAPI documents in the server's place, and counts the writes.
+Relay::Hook DescribingServerAs(const char* status, const std::string& document,
+                               std::atomic<int>& writes) {
+  return [status, document, &writes](Relay::Exchange& exchange) {
+    if (!exchange.request.starts_with("GET")) {
+      ++writes;
+    } else if (exchange.request.find("/openapi") != std::string::npos) {
+      exchange.answer =
+          std::string("HTTP/1.1 ") + status + "\r\nConnection: close\r\n\r\n" + document;
+    }
+  };
+}
+
+std::string DocumentOfVersion(const std::string& version) {
+  return R"({"components":{"parameters":{"DryRun":{}}},"info":{"version":")" + version + "\"}}";
+}
+
+TEST_P(PipelineCommandTest, AnOldServerGetsNoWriteExceptKillsAndRevocations) {
+  Write("in.yaml", Doc("Channel", "a"));
+  // All releases before 0.5.0 have the version 0.1.0.
+  for (const char* version : {"0.1.0", "0.5.0"}) {
+    std::atomic<int> writes = 0;
+    const Relay relay(url, DescribingServerAs("200 OK", DocumentOfVersion(version), writes));
+    const std::string old = "export HALO_SERVER=" + relay.url() + "; ";
+    for (const char* command :
+         {"halo apply -f in.yaml --dry-run", "halo tokens create ci --role viewer --kind Channel",
+          "echo '{kind: Note, plural: notes}' | halo kinds apply -f -",
+          "halo users erase bob@example.com --reason r --dry-run"}) {
+      EXPECT_THAT(Sh(old + command), ContainsRegex("^1 error: .*upgrade the server first"));
+    }
+    EXPECT_EQ(writes, 0);
+    EXPECT_THAT(Sh(old + "halo kill canary --kind toggle --reason r"), StartsWith("0 "));
+    EXPECT_THAT(Sh(old + "halo users revoke-sessions bob@example.com"), StartsWith("0 "));
+  }
+}
+
+TEST_P(PipelineCommandTest, AServerIsTooOldOnlyIfItSaysSo) {
+  const std::string create = "halo tokens create ci --role viewer --server ";
+  std::atomic<int> writes = 0;
+  for (const char* version : {"0.6.0", "0.10.0", "1.0.0"}) {
+    const Relay relay(url, DescribingServerAs("200 OK", DocumentOfVersion(version), writes));
+    EXPECT_THAT(Sh(create + relay.url()), StartsWith("0 "));
+  }
+  const Relay gateway(url, DescribingServerAs("403 Forbidden", "", writes));
+  EXPECT_THAT(Sh(create + gateway.url()), StartsWith("0 "));
+}
+
+TEST_P(PipelineCommandTest, AnotherProgramWithTheSameRoutesGetsNoDryRun) {
   const std::string document =
       api::Substitute(a().Get(kApi + std::string("openapi")).body, {{"DryRun", "Other"}});
-  const Relay relay(url, [&](Relay::Exchange& exchange) {
-    EXPECT_THAT(exchange.request, StartsWith("GET"));
-    if (exchange.request.find("/openapi") != std::string::npos) {
-      exchange.answer = "HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n" + document;
-    }
-    exchange.request = api::Substitute(exchange.request, {{"delete_after", "delete_other"}});
-  });
-  url = relay.url();
-  EXPECT_THAT(Prune(Managed("Channel", "a")), HasSubstr("--prune needs a server with undo"));
-  EXPECT_THAT(Sh("halo apply -f in.yaml --dry-run"), ContainsRegex("^0 .*too old for dry runs"));
-  EXPECT_EQ(Sh("halo get channels"), "0 no channels found\n");
+  std::atomic<int> writes = 0;
+  const Relay relay(url, DescribingServerAs("200 OK", document, writes));
+  Write("in.yaml", Doc("Channel", "a"));
+  EXPECT_THAT(Sh("halo apply -f in.yaml --dry-run --server " + relay.url()),
+              HasSubstr("does not serve Halo's resource API"));
+  EXPECT_EQ(writes, 0);
 }
 
 TEST_P(PipelineCommandTest, AStaleExportNamesTheChangeThatItOverwrites) {

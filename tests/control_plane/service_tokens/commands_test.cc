@@ -1,7 +1,6 @@
 // `halo tokens`.
 
 #include "tests/control_plane/service_tokens/fixture.h"
-#include "tests/support/key_server.h"
 
 namespace plane::service_token_cases {
 namespace {
@@ -54,12 +53,6 @@ TEST_P(ServiceTokenTest, AnAmbiguousNameRevokesNothing) {
   }
   EXPECT_EQ(SaidTo(second), kRevoked);
   EXPECT_EQ(SaidTo(longer), "200");
-}
-
-TEST_P(ServiceTokenTest, AServerWithoutTheRoutesIsNamed) {
-  const support::KeyServer other("{}");
-  EXPECT_THAT(Shell("halo tokens list --server " + other.issuer()),
-              AllOf(StartsWith("1 error: "), HasSubstr("upgrade halo-server")));
 }
 
 }  // namespace

@@ -278,14 +278,14 @@ TEST_P(TeamCommandTest, AnIssuersTokenLogsInAndUndoesInItsTenant) {
 
 TEST_P(TeamCommandTest, TheDoctorNamesWhatIsWrongWithTeams) {
   EXPECT_THAT(Shell("unset HALO_SERVER; halo doctor --policy-dir policy --config config.yaml"),
-              AllOf(HasSubstr("identity.teams fits"), HasSubstr("0.4.0 or older")));
+              HasSubstr("identity.teams fits"));
   Replace("policy/halos.yaml", "{team: pay}", "{taem: pay}, kinds: [Backup, Databse]");
   Replace("policy/halos.yaml", "tenant: {team: web}", "tennant: {team: web}");
   Start();
   EXPECT_THAT(Shell("halo doctor"), HasSubstr("identity.teams[1]: unknown field"));
   EXPECT_THAT(Shell("halo doctor --policy-dir policy"),
               AllOf(ContainsRegex("no dimension .?taem"), HasSubstr("no kind Databse"),
-                    Not(HasSubstr("no kind Backup")), Not(HasSubstr("0.4.0"))));
+                    Not(HasSubstr("no kind Backup"))));
   const std::string without_server =
       "unset HALO_SERVER; halo doctor --policy-dir policy --config config.yaml ";
   const std::string with_store = without_server + api::JoinTexts(store->flags(), " ");
@@ -305,8 +305,8 @@ TEST_P(TeamCommandTest, TheDoctorNamesTheTenantOfARenamedTeam) {
               ContainsRegex("warn +teams +no team covers these tenants of resources: team=pay\n"));
 }
 
-// The server acts for the team `pay`, and ignores every field and header that it does not know.
-TEST_P(TeamCommandTest, AServerWithoutGrantsWidensNothing) {
+// The mock is a server behind a gateway that names the team `pay` and drops the client's headers.
+TEST_P(TeamCommandTest, AGatewayThatDropsTheTenantWidensNothing) {
   api::Router router;
   const auto serve = [&router](api::Method method, const char* path, const std::string& body) {
     router.Handle(method, path, [body](const api::RequestPtr&, api::Responder responder) {
@@ -315,29 +315,25 @@ TEST_P(TeamCommandTest, AServerWithoutGrantsWidensNothing) {
   };
   using enum api::Method;
   const std::string of_pay = R"({"id":"1","name":"main","tenancy":{"team":"pay"}})";
-  serve(kGet, "/readyz", R"({"status":"ok"})");
-  serve(kGet, "/metrics", "halo_replica_versions{version=\"0.4.0\"} 1\n");
-  serve(kGet, "/api/v1/me", R"({"id":"ops","roles":["admin"]})");
-  serve(kPost, "/api/v1/service-tokens",
-        R"({"token":"secret","serviceToken":{"id":"1","role":"viewer"}})");
-  serve(kPost, "/api/v1/service-tokens/1/revoke", R"({"revoked":true})");
   serve(kGet, "/api/hyperfleet/v1/openapi",
-        R"({"paths":{"/api/hyperfleet/v1/databases":{"post":{"tags":["Database"]}}}})");
+        R"({"components":{"parameters":{"DryRun":{}}},
+            "paths":{"/api/hyperfleet/v1/databases":{"post":{"tags":["Database"]}}}})");
   serve(kGet, "/api/hyperfleet/v1/databases", R"({"items":[)" + of_pay + "]}");
   serve(kGet, "/api/hyperfleet/v1/resources", R"({"items":[)" + of_pay + "]}");
-  serve(kPost, "/api/hyperfleet/v1/databases", of_pay);
+  // The dry run keeps the stage, so only the answer to the real create shows that it was lost.
+  const std::string of_stage = R"({"tenancy":{"team":"pay","stage":"a"}})";
+  router.Handle(
+      kPost, "/api/hyperfleet/v1/databases",
+      [&](const api::RequestPtr& request, api::Responder responder) {
+        responder.Answer(api::JsonResponse(200, request->Query("dryRun") ? of_stage : of_pay));
+      });
   api::Transport transport{api::TransportOptions()};
-  const std::string old =
+  const std::string via =
       "HALO_SERVER=http://" + Must(transport.Listen("127.0.0.1:0", router)) + "; ";
   transport.Start();
-  EXPECT_THAT(Shell(old + "halo tokens create x --role viewer --tenant team=pay"),
-              AllOf(StartsWith("1 error"), HasSubstr("now revoked"), Not(HasSubstr("secret"))));
-  EXPECT_THAT(Shell(old + "halo whoami"), ContainsRegex("grant +admin"));
-  EXPECT_THAT(Shell(old + "halo get databases --tenant team=web"), HasSubstr("ignored --tenant"));
-  EXPECT_THAT(Apply(old, Database("new", "team: web")), HasSubstr("would not create it"));
-  EXPECT_THAT(Apply(old, Database("new", "team: pay, stage: a")), HasSubstr("it in team=pay;"));
-  EXPECT_THAT(Shell(old + "halo doctor --policy-dir policy"),
-              ContainsRegex("fail +teams .*0.4.0 or older"));
+  EXPECT_THAT(Shell(via + "halo get databases --tenant team=web"), HasSubstr("ignored --tenant"));
+  EXPECT_THAT(Apply(via, Database("new", "team: web")), HasSubstr("would not create it"));
+  EXPECT_THAT(Apply(via, Database("new", "team: pay, stage: a")), HasSubstr("it in team=pay;"));
   transport.Stop();
 }
 
