@@ -120,16 +120,6 @@ class RelativesTest(unittest.TestCase):
             self.assertEqual((target["resource"]["name"], target["reports"]["other"]["data"]),
                              ("www", {"kind": "Record"}))
 
-    def test_a_script_that_searches_its_input_for_a_field_finds_no_relative(self):
-        site = self.site
-        site.runner(r"""input=$(cat)
-            echo "$input" | sed 's/.*"name":"\([^"]*\)".*/\1/' >>names
-            echo "$input" | grep -o '"name": *"[^"]*' | head -n 1 | cut -d'"' -f4 >>names
-            printf %s "$input" | jq -r .owner.resource.spec.text >>names""", kind="Record")
-        text = 'a: "b\\": \\'
-        site.create("www", "Record", site.create("shop", text=text))
-        self.assertEqual(site.lines("names", 3), ["www", "www", text])
-
     def test_the_input_has_no_target_of_another_tenant(self):
         site = self.site
         record = site.create("www", "Record", site.create("shop", team="web"), "web", size="of-web")

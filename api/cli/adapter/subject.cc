@@ -91,23 +91,6 @@ JsonValue OwnerAsInput(const Subject& subject, const JsonValue& child) {
   return owner;
 }
 
-// Scripts without a JSON parser find the resource's fields by patterns such as `"name":"`. The
-// space before each colon keeps those from matching a relative's field.
-std::string JsonWithSpacedColons(const JsonValue& value) {
-  std::string spaced;
-  bool is_in_string = false;
-  bool is_escaped = false;
-  for (const char c : CanonicalJson(value)) {
-    if (c == ':' && !is_in_string) {
-      spaced += ' ';
-    }
-    spaced += c;
-    is_in_string = is_in_string != (c == '"' && !is_escaped);
-    is_escaped = c == '\\' && !is_escaped;
-  }
-  return spaced;
-}
-
 void AppendEssence(const JsonObject& reports, std::string& text) {
   for (const auto& [adapter, report] : reports) {
     text.append(adapter).append(CanonicalJson(ValueAt(report, "observed_generation")));
@@ -147,10 +130,12 @@ std::string Subject::Input() const {
       }
     }
   }
-  const JsonObject more{
-      {"reports", other_reports}, {"owner", OwnerAsInput(*this, resource)}, {"targets", targets}};
-  return absl::StrFormat("{\"report\":%s,\"resource\":%s,%s\n", CanonicalJson(report),
-                         CanonicalJson(resource), JsonWithSpacedColons(more).substr(1));
+  const JsonObject input{{"resource", resource},
+                         {"report", report},
+                         {"reports", other_reports},
+                         {"owner", OwnerAsInput(*this, resource)},
+                         {"targets", targets}};
+  return CanonicalJson(input) + "\n";
 }
 
 std::size_t Subject::HashOfOtherReports() const {
