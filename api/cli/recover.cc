@@ -4,7 +4,6 @@
 #include <iostream>
 
 #include <absl/strings/str_format.h>
-#include <unistd.h>
 
 #include "api/cli/nouns.h"
 #include "api/cli/report.h"
@@ -99,9 +98,6 @@ absl::StatusOr<std::string> ConfirmLostWrites(const RecoverFlags& flags, const c
     return absl::InvalidArgumentError("give either ids of lost writes or --all");
   }
   if (!flags.is_confirmed) {
-    if (isatty(STDIN_FILENO) != 1) {
-      return absl::InvalidArgumentError("there is no terminal to ask on; give --yes");
-    }
     ASSIGN_OR_RETURN(const JsonValue list, ReadLostWrites(flags.server));
     JsonArray chosen;
     for (const JsonValue& write : ListAt(list, "writes")) {
@@ -110,10 +106,7 @@ absl::StatusOr<std::string> ConfirmLostWrites(const RecoverFlags& flags, const c
       }
     }
     PrintLostWrites(chosen, std::cerr);
-    std::cerr << verb << " these? [y/N] " << std::flush;
-    if (std::string line; !std::getline(std::cin, line) || (line != "y" && line != "yes")) {
-      return absl::FailedPreconditionError("nothing was changed");
-    }
+    RETURN_IF_ERROR(AskToConfirm(std::string(verb) + " these?"));
   }
   return CanonicalJson(
       JsonObject{{"all", flags.is_all}, {"ids", JsonTexts(flags.ids)}, {"reason", flags.reason}});

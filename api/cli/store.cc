@@ -13,6 +13,7 @@
 #include "api/cli/print.h"
 #include "api/cli/report.h"
 #include "api/cli/store_layout.h"
+#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/dispatch/commit.h"
 #include "api/dispatch/cursor_key.h"
@@ -71,16 +72,9 @@ absl::Status PrintStoreId(const StoreIdFlags& flags, Format format, std::ostream
 }
 
 absl::Status ConfirmDetach(const std::string& id) {
-  if (isatty(STDIN_FILENO) != 1) {
-    return absl::InvalidArgumentError("there is no terminal to ask on; give --yes");
-  }
-  std::cerr << "The store has " << (id.empty() ? "no id" : "the id " + id)
-            << ". With a new id, the servers and the mirror that know it refuse it.\n"
-            << "Is it a copy that you want to detach? [y/N] " << std::flush;
-  std::string line;
-  return std::getline(std::cin, line) && (line == "y" || line == "yes")
-             ? absl::OkStatus()
-             : absl::FailedPreconditionError("nothing was changed");
+  return AskToConfirm("The store has " + (id.empty() ? "no id" : "the id " + id) +
+                      ". With a new id, the servers and the mirror that know it refuse it.\n"
+                      "Is it a copy that you want to detach?");
 }
 
 // A copy has the heartbeats of the original's replicas, so only a new one shows a live replica.

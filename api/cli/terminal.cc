@@ -1,11 +1,15 @@
 #include "api/cli/terminal.h"
 
 #include <algorithm>
+#include <iostream>
+
+#include <unistd.h>
 
 #include "api/cli/style.h"
 #include "api/common/terminal_text.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
+#include "engine/base/text.h"
 #include "engine/base/utf8.h"
 
 namespace api::cli {
@@ -97,6 +101,18 @@ void PrintTable(TableRows rows, std::ostream& out) {
           << (i + 1 < row.size() ? std::string(gap, ' ') : "\n");
     }
   }
+}
+
+absl::Status AskToConfirm(std::string_view question, std::string_view flags) {
+  if (isatty(STDIN_FILENO) != 1) {
+    return absl::InvalidArgumentError("there is no terminal to ask on; give " + std::string(flags));
+  }
+  std::cerr << question << " [y/N] " << std::flush;
+  std::string line;
+  std::getline(std::cin, line);
+  const std::string answer = engine::LowerCase(engine::Trim(line, " \t\r"));
+  return answer == "y" || answer == "yes" ? absl::OkStatus()
+                                          : absl::CancelledError("nothing was changed");
 }
 
 }  // namespace api::cli

@@ -1,4 +1,4 @@
-// Prints text that came from a server or a policy. Thread-safe.
+// Prints text that came from a server or a policy, and asks for confirmations. Thread-safe.
 
 #pragma once
 
@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include <absl/status/status.h>
 
 #include "api/common/json.h"
 
@@ -27,5 +29,9 @@ using TableRows = std::vector<std::vector<std::string>>;
 // has the titles; without one, each row of two cells begins with its title. A terminal gets bold
 // titles, ages and colour (style.h).
 void PrintTable(TableRows rows, std::ostream& out);
+
+// Asks on standard error, and blocks for the answer. Fails with kCancelled unless that is yes.
+// Without a terminal it fails with kInvalidArgument, and tells the user to give `flags` instead.
+absl::Status AskToConfirm(std::string_view question, std::string_view flags = "--yes");
 
 }  // namespace api::cli

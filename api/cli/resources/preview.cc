@@ -2,11 +2,9 @@
 
 #include <iostream>
 
-#include <unistd.h>
-
+#include "api/cli/terminal.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/text.h"
 
 namespace api::cli::resources {
 
@@ -21,16 +19,7 @@ absl::StatusOr<bool> PreviewAndAsk(const ConsentFlags& flags, const PreviewPrint
   if (flags.is_dry_run || GUARD("cli.consent", flags.is_confirmed)) {
     return !flags.is_dry_run;
   }
-  if (isatty(STDIN_FILENO) != 1) {
-    return absl::InvalidArgumentError("there is no terminal to ask on; give --yes or --dry-run");
-  }
-  std::cerr << "Go ahead? [y/N] " << std::flush;
-  std::string line;
-  std::getline(std::cin, line);
-  const std::string answer = engine::LowerCase(engine::Trim(line, " \t\r"));
-  if (answer != "y" && answer != "yes") {
-    return absl::CancelledError("nothing was changed");
-  }
+  RETURN_IF_ERROR(AskToConfirm("Go ahead?", "--yes or --dry-run"));
   return true;
 }
 
