@@ -26,14 +26,6 @@ using projections::kRevokedJti;
 using projections::kRevokedSubject;
 using projections::Revocation;
 
-// Keeps the case of an agent's or a workload's name. Every other subject is a person.
-std::string SpelledSubject(std::string_view subject) {
-  const std::string prefix = engine::LowerCase(subject.substr(0, subject.find(':') + 1));
-  return prefix == "agent:" || prefix == "workload:"
-             ? prefix + std::string(subject.substr(prefix.size()))
-             : CanonicalUser(subject);
-}
-
 const char* RevocationKind(std::string_view key) {
   return key.starts_with(kRevokedJti) ? "jti" : "subject";
 }
@@ -63,11 +55,10 @@ engine::Timestamp ClockOfView(const engine::View& view) {
                                                       : view.stamp->at;
 }
 
-absl::StatusOr<Decision> DecideCredentialRevocation(const std::string& spelled_key,
+absl::StatusOr<Decision> DecideCredentialRevocation(const std::string& key,
                                                     const std::string& reason, const Call& call,
                                                     const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* credentials, engine::ImageIn<Credentials>(context.view));
-  const std::string key = CanonicalRevocationKey(spelled_key);
   const std::string target = RevocationTarget(key);
   Revocation revocation{key, {}, context.clock, call.caller.actor, reason};
   engine::Proposal proposal;
@@ -84,14 +75,6 @@ absl::StatusOr<Decision> DecideCredentialRevocation(const std::string& spelled_k
     return Decision{ControlError(409, "10000 revocations are live; try again when one has lapsed")};
   }
   proposal.records.push_back(*std::move(record));
-  // An older release on the same database looks a workload up as its credential spells it.
-  if (!GUARD("revocation.older-release", spelled_key == key)) {
-    Revocation spelled = revocation;
-    spelled.key = spelled_key;
-    if (auto copy = DraftCredentialRevocation(*credentials, spelled, context)) {
-      proposal.records.push_back(*std::move(copy));
-    }
-  }
   proposal.audit = AuditDraftOf(call, "credential.revoke", target,
                                 {{"kind", RevocationKind(key)},
                                  {"reason", reason},
@@ -110,11 +93,11 @@ const char* FaultOfSubject(const std::string& subject) {
   if (subject.size() > 256 || !RE2::FullMatch(subject, visible)) {
     return "subject must have 1 to 256 bytes, without spaces or control characters";
   }
-  const std::string spelled = SpelledSubject(subject);
-  if (spelled.starts_with("agent:") && !policy::IsValidName(spelled.substr(6))) {
+  const std::string lower = engine::LowerCase(subject);
+  if (lower.starts_with("agent:") && !policy::IsValidName(subject.substr(6))) {
     return "subject must have a valid name after agent:";
   }
-  return spelled == "workload:" ? "subject must have a name after workload:" : nullptr;
+  return lower == "workload:" ? "subject must have a name after workload:" : nullptr;
 }
 
 Prepared PrepareCredentialRevocation(const Call& call) {
@@ -138,7 +121,7 @@ Prepared PrepareCredentialRevocation(const Call& call) {
     return ControlError(400, fault);
   }
   const std::string key =
-      jti.empty() ? kRevokedSubject + SpelledSubject(subject) : kRevokedJti + jti;
+      jti.empty() ? CanonicalRevocationKey(kRevokedSubject + subject) : kRevokedJti + jti;
   return std::bind_front(DecideCredentialRevocation, key, reason);
 }
 

@@ -1,5 +1,5 @@
 // The subjects of revocations: people, agents and workloads. All are compared in the form that
-// CanonicalUser gives, in which gateways look them up. Older releases stored a workload's as it was
+// CanonicalUser gives, in which gateways look them up. A store may also hold a workload's as it was
 // spelled, so one subject may have several records; the latest of them counts.
 //
 // Thread-safe; never blocks.

@@ -33,9 +33,9 @@ TEST_P(RevokedSpellingTest, EverySpellingStopsTheJobHereAndAtTheGateways) {
   }
   EXPECT_EQ(exchange("Web-App").status, 200);
   EXPECT_EQ(a().Get(kRevocationsPath).Count("/revocations"), 3);
-  // An older release needs this record.
   EXPECT_THAT(a().Get("/api/v1/streams/credentials/records?show_secrets=true").body,
-              HasSubstr("revoked/subject/workload:ci:acme/WebApp"));
+              testing::AllOf(HasSubstr("revoked/subject/workload:ci:acme/webapp"),
+                             testing::Not(HasSubstr("revoked/subject/workload:ci:acme/WebApp"))));
 }
 
 TEST(StoredSpellingTest, TheLatestRecordOfAnOlderReleaseCounts) {
