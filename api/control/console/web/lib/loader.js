@@ -92,8 +92,6 @@ async function viewAt(route, isLatest) {
     me = get('me');
   }
   state.me = await me;
-  // During an upgrade, an older replica answers without grants.
-  state.me.grants ??= state.me.roles.map((role) => ({ role }));
   // A browser does not try a failed import again.
   if (importFailed) location.reload();
   const counts = needsCounts && loadCounts();

@@ -53,11 +53,11 @@ const replicaTable = ({ replicas, ageMs }) =>
         cell: (row) => [
           shortName(row),
           row.self && note('It serves this page.'),
-          h('span.narrow', note(row.version ?? 'An older release')),
+          h('span.narrow', note(row.version)),
         ],
       },
       { title: 'Status', look: 'word', cell: health },
-      { title: 'Version', look: 'wide', cell: (row) => row.version ?? soft('An older release') },
+      { title: 'Version', look: 'wide', cell: (row) => row.version },
       { title: 'Started', look: 'wide', cell: (row) => row.startedAt && time(row.startedAt) },
       {
         title: 'Leases',
