@@ -196,7 +196,7 @@ class SecretsTest(unittest.TestCase):
         rotate(in_file, "oidc", "new")
         answer = machine.run('curl -si "$HALO_SERVER/auth/login"')
         machine.request("/auth/callback?code=c&state=" + re.findall(r"state=([\w-]+)", answer)[0],
-                        header="Cookie: " + re.findall(r"halo_oidc=[^;]+", answer)[0])
+                        header="Cookie: " + re.findall(r"halo_oidc_[^;]+", answer)[0])
         receiver.wait_for("/token", base64.b64encode(b"halo:new").decode())
         rotate(in_file, "HALO_NOTIFY_SLACK_URL_FILE", f"{receiver.url}/slack")
         rotate(in_file, "HALO_NOTIFY_WEBHOOK_URL_FILE", f"{receiver.url}/webhook")

@@ -19,9 +19,7 @@ namespace {
 
 constexpr std::chrono::seconds kLoginLifetime = std::chrono::minutes(10);
 
-// This cookie has the browser's newest login, and is the only one that the previous release knows.
-constexpr char kNewestLoginCookie[] = "halo_oidc";
-// Each login also has a cookie of this name followed by its state, so that tabs do not collide.
+// Each login has a cookie of this name followed by its state, so that tabs do not collide.
 constexpr std::string_view kTabCookie = "halo_oidc_";
 // Proxies limit the size of a request's headers.
 constexpr std::size_t kMaxLoginTabs = 6;
@@ -107,9 +105,7 @@ class ProviderLogin {
     const Request& request = *call.request;
     const std::string_view state = request.Query("state").value_or("");
     const std::string own_name = std::string(kTabCookie).append(state);
-    const std::string_view own = IsWordWith(state, "-_.") ? CookieIn(request, own_name) : "";
-    const std::string_view newest = CookieIn(request, kNewestLoginCookie);
-    const std::string_view value = own.empty() ? newest : own;
+    const std::string_view value = IsWordWith(state, "-_.") ? CookieIn(request, own_name) : "";
     const auto login = OpenCookie(value, sessions_.Key(), engine::SystemClock().Now());
     if (value.empty()) {
       return RefuseState(call, "missing login state",
@@ -125,13 +121,8 @@ class ProviderLogin {
       return RefuseState(call, "state mismatch", "the browser's cookie is of another login");
     }
     Response cleared;
-    if (!own.empty()) {
-      sessions_.SetCookie(request, own_name + "=", "/auth", {}, cleared);
-    }
-    if (newest == value) {
-      sessions_.SetCookie(request, std::string(kNewestLoginCookie) + "=", "/auth", {}, cleared);
-    }
-    // These go first, because the answer may begin another login.
+    sessions_.SetCookie(request, own_name + "=", "/auth", {}, cleared);
+    // This goes first, because the answer may begin another login.
     Response response = Complete(*login, call);
     response.headers.insert(response.headers.begin(), cleared.headers.begin(),
                             cleared.headers.end());
@@ -162,7 +153,6 @@ class ProviderLogin {
     const std::string value = "=" + SealCookie(login, sessions_.Key());
     sessions_.SetCookie(request, std::string(kTabCookie) + login.state + value, "/auth",
                         kLoginLifetime, response);
-    sessions_.SetCookie(request, kNewestLoginCookie + value, "/auth", kLoginLifetime, response);
     return response;
   }
 

@@ -173,9 +173,17 @@ TEST_P(CompanyLoginTest, TwoTabsAndTheBackButtonWork) {
   for (int i = 0; i < 9; ++i) {
     last = browser.Begin();
   }
-  EXPECT_EQ(browser.cookies.size(), 7U);
-  EXPECT_EQ(browser.Finish(provider, older).Said(), "400 state mismatch");
+  EXPECT_EQ(browser.cookies.size(), 6U);
+  EXPECT_EQ(browser.Finish(provider, older).Said(), "400 missing login state");
   EXPECT_EQ(browser.Finish(provider, last).Header("location"), "/");
+}
+
+TEST_P(CompanyLoginTest, TheCookieOfOneLoginDoesNotFinishAnother) {
+  Start();
+  browser.Begin();
+  const Answer other = a().Get("/auth/login", {});
+  browser.cookies.at(0).name = "halo_oidc_" + RedirectParameter(other, "state");
+  EXPECT_EQ(browser.Finish(provider, other).Said(), "400 state mismatch");
 }
 
 TEST_P(CompanyLoginTest, ABrowserGetsAPageInWhichTheProvidersWordsStayText) {
@@ -300,7 +308,7 @@ TEST_P(CompanyLoginTest, AProviderMayHaveAPrivateAuthorityAndWantAToken) {
   EXPECT_EQ(browser.LogIn(inside), kAliceAsAdmin);
 }
 
-// The previous release knows only the cookies `halo_oidc` and `halo_session`, with these members.
+// A replica of the previous release reads and writes the same cookies, with these members.
 TEST_P(CompanyLoginTest, TheCookiesOfBothReleasesWork) {
   const auto sealed = [](const std::string& json) {
     const std::string body = api::EncodeBase64Url(json);
@@ -312,7 +320,7 @@ TEST_P(CompanyLoginTest, TheCookiesOfBothReleasesWork) {
        sealed(R"({"s":"alice@example.com","g":["admins"],"t":1,"e":4102444800,"r":0})"), "/"}};
   EXPECT_EQ(browser.Who(), kAliceAsAdmin);
   browser.cookies = {
-      {"halo_oidc", sealed(R"({"st":"s","n":"n","v":"v","e":4102444800})"), "/auth"}};
+      {"halo_oidc_s", sealed(R"({"st":"s","n":"n","v":"v","e":4102444800})"), "/auth"}};
   Answer begun;
   begun.headers["location"] =
       provider.origin() +
@@ -323,7 +331,7 @@ TEST_P(CompanyLoginTest, TheCookiesOfBothReleasesWork) {
   EXPECT_EQ(browser.Who(), kAliceWithoutRole);
 
   begun = browser.Begin();
-  ASSERT_EQ(browser.cookies.back().name, "halo_oidc");
+  ASSERT_EQ(browser.cookies.back().name, "halo_oidc_" + RedirectParameter(begun, "state"));
   EXPECT_EQ(api::OpenCookie(browser.cookies.back().value, kSessionKey, {}).value().state,
             RedirectParameter(begun, "state"));
 }

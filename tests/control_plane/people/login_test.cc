@@ -325,7 +325,7 @@ TEST_P(SharedLoginTest, C18AnOutageAdmitsNobodyAndFakesNoLogout) {
   EXPECT_EQ(a().Get("/api/v1/fleet", session).Header("retry-after"), "1");
   EXPECT_EQ(a().Get("/healthz").status, 200);
   EXPECT_TRUE(Eventually([this] { return a().Get("/readyz").status == 503; }));
-  EXPECT_EQ(CookieOf(LogIn(a()))[0].second, "halo_oidc=");
+  EXPECT_THAT(CookieOf(LogIn(a()))[0].second, testing::StartsWith("halo_oidc_"));
   EXPECT_EQ(a().Post("/auth/logout", "", session).status, 503);
   BringStoreBack();
   EXPECT_EQ(RolesOn(a(), session), kViewer);
