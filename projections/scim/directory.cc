@@ -94,7 +94,7 @@ std::vector<std::string_view> Directory::MembersOf(std::string_view group_id) co
   if (!std::is_sorted(ids.begin(), ids.end())) {
     std::sort(ids.begin(), ids.end());
   }
-  // An earlier release does not look into fine shards, so it can add their members again.
+  // Stored records may have a member both in a coarse shard and in a fine one.
   ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
   return ids;
 }

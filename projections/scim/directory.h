@@ -93,7 +93,7 @@ struct Directory final : KeyedImage<DirectoryStream> {
 };
 
 // A former name is kept as the only shard, "", of a group that does not exist. The group's id is
-// this and the canonical name, and its member is the user. Earlier releases fold and ignore it.
+// this and the canonical name, and its member is the user.
 inline constexpr char kFormerNameGroup[] = "former-name:";
 
 // These return the two shards of a group in which the user can be. The coarse one sorts first.

@@ -39,7 +39,8 @@ class BudgetService {
   absl::StatusOr<JsonObject> Reserve(const BudgetCheck& check,
                                      const std::vector<BudgetTally>& tallies, engine::Timestamp now,
                                      engine::Deadline deadline);
-  // Fills `to_keep_` after a change of the policy, and again while old replicas may still write.
+  // Fills `to_keep_` after a change of the policy, and again while other replicas may still write
+  // by the policy before it.
   absl::Status FindCarried(const std::shared_ptr<const BudgetRules>& rules);
   // Returns whether work is left.
   absl::StatusOr<bool> PruneSome(engine::Deadline deadline);

@@ -4,7 +4,7 @@
 //   ~hours:NAME, ~days:NAME   one empty bucket for each window and each hour or day of its use
 //   ~credits:NAME             what corrections have taken off each bucket
 //   ~corrections:NAME         the number of recent corrections of each counter
-// Releases that do not know these ignore them. One thread; only ReadTallies blocks.
+// One thread; only ReadTallies blocks.
 
 #pragma once
 

@@ -15,7 +15,7 @@ policy::NameSet RequestableItems(const policy::Policy& org, std::string_view kin
 absl::StatusOr<proposals::Edit> GrantingEdit(const policy::Policy& org,
                                              const projections::AccessRequest& request);
 
-// A withdrawal is stored as a denial by the requester, which earlier releases and Halos can read.
+// A withdrawal is stored as a denial by the requester, which Halos can read.
 std::string ShownRequestStatus(std::string_view status, std::string_view user,
                                std::string_view decided_by);
 

@@ -131,7 +131,7 @@ void DeprovisionFormerNames(ScimChange& change, const std::string& user_id) {
   std::vector<std::string>& names = change.outcome.deprovisioned;
   for (const std::string_view name : change.directory.FormerNamesOf(user_id)) {
     change.context.footprint.Read(projections::UserNameFact(name));
-    // An earlier release gives a name to another user without forgetting its former holder.
+    // Stored records may give a name to another user without forgetting its former holder.
     const bool is_free =
         change.directory.FindUser(name, projections::DirectoryField::kCanonicalName) == nullptr;
     if (is_free && names.size() < kMostNames &&

@@ -110,7 +110,7 @@ JsonObject ServiceToken::Record() const {
     record["scopedRole"] = grant.role;
     record["scope"] = scope;
   } else if (is_grant_known && !grant.is_for_control_plane()) {
-    // Release 0.4.0 ignores `grant`, and refuses a token without a role.
+    // In the stored format, `role` always means a role without limits, so here it is empty.
     record["role"] = GUARD("service-token.hidden-role", false) ? grant.role : "";
     record["grant"] = grant.ToJson();
   }

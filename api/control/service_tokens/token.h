@@ -1,6 +1,6 @@
 // ServiceToken: all that the store knows of one token. Thread-safe; never blocks.
 //
-// Tokens are documents (schemas/service_token.h), which older releases store, copy and verify.
+// Tokens are documents (schemas/service_token.h).
 
 #pragma once
 

@@ -1,8 +1,8 @@
 // The state of erasures (docs/control-plane/erasure.md). Thread-safe; never blocks.
 //
 // An erasure begins with a session revocation under the hash of each id (projections::ErasedKey).
-// It is finished when a document names that revocation's generation. Older releases can verify
-// both, and a revocation that is committed again after a lost history starts the erasure again.
+// It is finished when a document names that revocation's generation. A revocation that is committed
+// again after a lost history starts the erasure again.
 
 #pragma once
 
