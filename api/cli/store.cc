@@ -173,8 +173,8 @@ absl::Status DetachServerStore(engine::Engine& engine, const engine::Proposal& p
                                                  projections::AuditProjections(), options));
   RETURN_IF_ERROR(store->runtime().StreamHealth());
   RETURN_IF_ERROR(replicas.Check());
-  // Older releases know a mirror's store only by this key. It goes first, so that no crash leaves
-  // it in a detached store.
+  // A mirror without a store id knows its store only by this key. It goes first, so that no crash
+  // leaves it in a detached store.
   if (!GUARD("detach.cursor-key", false)) {
     RETURN_IF_ERROR(engine.key_value().Delete(kCursorKeyRow, StoreCallDeadline()));
   }

@@ -21,7 +21,7 @@ struct Grant {
   std::string ToString() const;
 
   bool is_confined() const { return !tenant.empty() || !kinds.empty(); }
-  // Whether it is an unconfined role of the control plane. Release 0.4.0 knows only these.
+  // Whether it is an unconfined role of the control plane.
   bool is_for_control_plane() const;
 
   friend bool operator==(const Grant&, const Grant&) = default;

@@ -8,7 +8,7 @@
 namespace api {
 
 // Does so in `schema` and in all schemas that stand in it, also among its `components`. The result
-// is what a kind stores, so an older release can compile it too.
+// is what a kind stores.
 void DropNullKeywords(JsonValue& schema, SchemaDialect dialect);
 
 }  // namespace api

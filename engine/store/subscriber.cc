@@ -23,7 +23,7 @@ constexpr std::size_t kCheckpointBytes = RowCost(128, 64);
 // The destruction of a job waits for the transaction under way.
 constexpr Duration kReactionTimeout = std::chrono::seconds(5);
 
-// A job has a row for each stream, because older releases read only a Checkpoint there.
+// In the stored format, a job has one row with a Checkpoint for each of its streams.
 struct StoredCheckpoint {
   std::string KeyOf(const Stream& stream) const { return job + "/" + stream.name(); }
 

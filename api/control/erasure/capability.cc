@@ -24,7 +24,7 @@ constexpr std::chrono::microseconds kTimeToConfirm = std::chrono::hours(1);
 constexpr std::chrono::seconds kLongestErasureRequest(120);
 
 // It waits in a key-value row, sealed with a key that the store does not have. So a request that is
-// never confirmed leaves no id in the store, and nothing that an older release cannot verify.
+// never confirmed leaves no id in the store.
 struct PendingErasure {
   static PendingErasure Decode(std::string_view text) {
     const JsonFields fields(text);

@@ -300,7 +300,7 @@ absl::StatusOr<engine::Proposal> ProposePadding(engine::StreamId stream,
                      engine::ImageIn<projections::ControllerState>(context.view));
     return ProposeControllerDocument(id, state->Find(id) == nullptr ? "{}" : "", context, term);
   }
-  // It is skippable because older releases know no tombstone of a report.
+  // In the stored format, this removal has a skippable envelope.
   const std::string key = DocumentKey(id);
   flatbuffers::FlatBufferBuilder body;
   const auto removal = schemas::CreateRemoval(body, body.CreateString(key));
