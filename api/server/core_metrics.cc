@@ -7,11 +7,7 @@ namespace api {
 
 void AddStore(const Host& host, Samples& samples) {
   Store& store = host.store;
-  const engine::MetricList metrics = engine::MetricsOf(store.runtime());
-  for (const auto& [is_counter, name, help, value, labels] : metrics.items) {
-    is_counter ? samples.Counter(name, help, value, labels)
-               : samples.Gauge(name, help, value, labels);
-  }
+  engine::AddRuntimeMetrics(store.runtime(), samples);
   for (const auto& [version, count] : CountByVersion(store.heartbeat().counters().names)) {
     samples.Gauge("halo_replica_versions", "Live replicas by version.", count,
                   {{"version", version}});

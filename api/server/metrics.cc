@@ -66,16 +66,19 @@ prometheus::ClientMetric Convert(const Sample& sample) {
   return metric;
 }
 
-void AppendSamples(const Samples& samples, std::vector<prometheus::MetricFamily>& families) {
+}  // namespace
+
+std::string PrometheusText(Samples samples) {
+  std::ranges::stable_sort(samples, {}, &Sample::name);
+  std::vector<prometheus::MetricFamily> families;
   for (const Sample& sample : samples) {
     if (families.empty() || families.back().name != sample.name) {
       families.push_back({sample.name, sample.help, Convert(sample.type), {}});
     }
     families.back().metric.push_back(Convert(sample));
   }
+  return prometheus::TextSerializer().Serialize(families);
 }
-
-}  // namespace
 
 struct Metrics::Impl {
   prometheus::Registry registry;
@@ -168,14 +171,12 @@ void Metrics::Forget(Method method, std::string_view route_label) {
 }
 
 std::string Metrics::Text() const {
-  std::vector<prometheus::MetricFamily> families = impl_->registry.Collect();
+  const std::string requests = prometheus::TextSerializer().Serialize(impl_->registry.Collect());
   Samples samples;
   for (const auto& source : impl_->sources) {
     source(samples);
   }
-  std::ranges::stable_sort(samples, {}, &Sample::name);
-  AppendSamples(samples, families);
-  return prometheus::TextSerializer().Serialize(families);
+  return requests + PrometheusText(std::move(samples));
 }
 
 }  // namespace api

@@ -18,6 +18,9 @@
 
 namespace api {
 
+// Returns the samples in that format, sorted by name.
+std::string PrometheusText(Samples samples);
+
 // Thread-safe.
 class Metrics {
  public:

@@ -1,12 +1,10 @@
 #include "api/shadow/service.h"
 
-#include <absl/strings/str_format.h>
-
 #include "api/dispatch/samples.h"
 #include "api/identity/secrets.h"
+#include "api/server/metrics.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
-#include "engine/base/json/number.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -149,14 +147,8 @@ Response Service::Metrics(const Request&, engine::Deadline deadline) {
   samples.Gauge("halo_shadow_removal_paused",
                 "1 while a doubtful clock stops the pruning of pairs.",
                 runner_ && runner_->is_removal_paused());
-  Response response = TextResponse(200, "");
+  Response response = TextResponse(200, PrometheusText(std::move(samples)));
   response.content_type = "text/plain; version=0.0.4; charset=utf-8";
-  for (const Sample& sample : samples) {
-    absl::StrAppendFormat(&response.body, "# HELP %1$s %2$s\n# TYPE %1$s %3$s\n%1$s ", sample.name,
-                          sample.help, sample.type == MetricType::kGauge ? "gauge" : "counter");
-    engine::AppendJsonNumber(sample.value, response.body);
-    response.body += '\n';
-  }
   return response;
 }
 

@@ -10,7 +10,7 @@
 namespace engine::inline halo {
 namespace {
 
-void AddLane(const char* name, Lane& lane, const Catalogue& catalogue, MetricList& metrics) {
+void AddLane(const char* name, Lane& lane, const Catalogue& catalogue, Samples& metrics) {
   const MetricLabels labels = {{"lane", name}};
   const Coalescer::Counters counters = lane.coalescer().counters();
   metrics.Counter("halo_flights_total", "Catch-up queries sent.", counters.flights, labels);
@@ -28,7 +28,7 @@ void AddLane(const char* name, Lane& lane, const Catalogue& catalogue, MetricLis
   }
 }
 
-void AddCommitter(const Committer::Counters& counters, MetricList& metrics) {
+void AddCommitter(const Committer::Counters& counters, Samples& metrics) {
   metrics.Counter("halo_commit_batches_total", "Transactions that committed.", counters.batches);
   metrics.Counter("halo_commit_commands_total", "Mutations evaluated.", counters.commands);
   metrics.Counter("halo_commit_records_total", "Records committed, audit entries included.",
@@ -59,7 +59,7 @@ void AddCommitter(const Committer::Counters& counters, MetricList& metrics) {
                   counters.key_reused);
 }
 
-void AddHeartbeat(const Heartbeat::Counters& counters, MetricList& metrics) {
+void AddHeartbeat(const Heartbeat::Counters& counters, Samples& metrics) {
   metrics.Counter("halo_heartbeats_total", "Heartbeats that the store acknowledged.",
                   counters.beats);
   metrics.Counter("halo_heartbeats_failed_total", "Heartbeats that failed.", counters.failed);
@@ -90,13 +90,14 @@ std::string LabelsText(const MetricLabels& labels) {
 
 }  // namespace
 
-std::string MetricList::Text() const {
+std::string MetricsText(const Samples& samples) {
   std::map<std::string, std::string> families;
-  for (const Metric& metric : items) {
+  for (const Sample& metric : samples) {
     std::string& family = families[metric.name];
     if (family.empty()) {
-      family = absl::StrFormat("# HELP %s %s\n# TYPE %s %s\n", metric.name, metric.help,
-                               metric.name, metric.is_counter ? "counter" : "gauge");
+      family =
+          absl::StrFormat("# HELP %s %s\n# TYPE %s %s\n", metric.name, metric.help, metric.name,
+                          metric.type == MetricType::kGauge ? "gauge" : "counter");
     }
     absl::StrAppendFormat(&family, "%s%s %.16g\n", metric.name, LabelsText(metric.labels),
                           metric.value);
@@ -108,8 +109,7 @@ std::string MetricList::Text() const {
   return text;
 }
 
-MetricList MetricsOf(Runtime& runtime) {
-  MetricList metrics;
+void AddRuntimeMetrics(Runtime& runtime, Samples& metrics) {
   AddLane("main", runtime.main(), runtime.journal().catalogue(), metrics);
   AddLane("audit", runtime.audit(), runtime.journal().catalogue(), metrics);
   AddCommitter(runtime.committer().counters(), metrics);
@@ -117,7 +117,6 @@ MetricList MetricsOf(Runtime& runtime) {
   metrics.Counter("halo_history_changes_total",
                   "Times that a stream's history in the store diverged from the known one.",
                   runtime.history_changes());
-  return metrics;
 }
 
 }  // namespace engine::inline halo

@@ -2,8 +2,8 @@
 
 #pragma once
 
+#include <cstdint>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -12,31 +12,34 @@ namespace engine::inline halo {
 class Runtime;
 
 using MetricLabels = std::vector<std::pair<std::string, std::string>>;
+enum class MetricType { kCounter, kGauge, kHistogram };
 
-struct Metric {
-  bool is_counter;
-  const char* name;
-  const char* help;
-  double value;
+// One number or histogram, read from its owner.
+struct Sample {
+  std::string name;
+  std::string help;
+  MetricType type = MetricType::kCounter;
+  double value = 0;  // For a histogram, this is the sum of what was observed.
   MetricLabels labels;
+  // A histogram lists its upper bounds, up to infinity, each with its cumulative count.
+  std::vector<std::pair<double, std::uint64_t>> buckets = {};
 };
 
 // One thread.
-struct MetricList {
-  void Counter(const char* name, const char* help, auto value, MetricLabels labels = {}) {
-    items.push_back({true, name, help, static_cast<double>(value), std::move(labels)});
+struct Samples : std::vector<Sample> {
+  void Counter(const char* name, const char* help, const auto& value, MetricLabels labels = {}) {
+    push_back({name, help, MetricType::kCounter, static_cast<double>(value), std::move(labels)});
   }
-  void Gauge(const char* name, const char* help, auto value, MetricLabels labels = {}) {
-    items.push_back({false, name, help, static_cast<double>(value), std::move(labels)});
+  void Gauge(const char* name, const char* help, const auto& value, MetricLabels labels = {}) {
+    push_back({name, help, MetricType::kGauge, static_cast<double>(value), std::move(labels)});
   }
-
-  // Returns Prometheus' text format.
-  std::string Text() const;
-
-  std::vector<Metric> items;
 };
 
+// Returns Prometheus' text format, so that the library needs no client of Prometheus.
+// REQUIRES: no sample is a histogram.
+std::string MetricsText(const Samples& samples);
+
 // Never blocks.
-MetricList MetricsOf(Runtime& runtime);
+void AddRuntimeMetrics(Runtime& runtime, Samples& metrics);
 
 }  // namespace engine::inline halo

@@ -136,7 +136,7 @@ std::vector<JobHealth> HealthOfJobs(StoreCore& core, const View& view) {
   return jobs;
 }
 
-void AddOwnMetrics(StoreCore& core, const StoreHealth& health, MetricList& metrics) {
+void AddOwnMetrics(StoreCore& core, const StoreHealth& health, Samples& metrics) {
   metrics.Gauge("halo_ready", "Whether this process can read and write.",
                 health.ready.ok() ? 1 : 0);
   metrics.Gauge("halo_view_age_seconds", "The time since the last catch-up.",
@@ -193,9 +193,10 @@ StoreHealth Store::Health() const {
 }
 
 std::string Store::Metrics() const {
-  MetricList metrics = MetricsOf(runtime());
+  Samples metrics;
+  AddRuntimeMetrics(runtime(), metrics);
   AddOwnMetrics(*core_, Health(), metrics);
-  return metrics.Text();
+  return MetricsText(metrics);
 }
 
 }  // namespace engine::inline halo

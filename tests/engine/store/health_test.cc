@@ -69,11 +69,12 @@ TEST_F(LibraryTest, MetricsHaveTheServersNames) {
   EXPECT_EQ(metrics.Value("halo_calls_in_flight"), 0);
 }
 
-TEST(MetricListTest, LabelsStayText) {
-  MetricList list;
+TEST(MetricsTextTest, LabelsStayText) {
+  Samples list;
   list.Gauge("size", "A size.", 1'234'567'890'123, {{"name", "a\"b\\c\nd"}});
-  EXPECT_EQ(support::Exposition::Parse(list.Text()).value().Value("size", {{"name", "a\"b\\c\nd"}}),
-            1'234'567'890'123);
+  EXPECT_EQ(
+      support::Exposition::Parse(MetricsText(list)).value().Value("size", {{"name", "a\"b\\c\nd"}}),
+      1'234'567'890'123);
 }
 
 }  // namespace
