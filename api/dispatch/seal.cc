@@ -1,7 +1,7 @@
 #include "api/dispatch/seal.h"
 
 #include "api/common/gcm.h"
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 #include "engine/base/bytes.h"
 #include "engine/base/check.h"
 #include "engine/base/sha256.h"

@@ -12,7 +12,7 @@
 #include <openssl/param_build.h>
 
 #include "api/common/json.h"
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 #include "api/identity/signatures.h"
 #include "engine/base/guard.h"
 

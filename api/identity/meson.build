@@ -1,6 +1,6 @@
 # Who asks: tokens, their issuers' keys, tenants, and the proxies that are believed.
 identity_lib = static_library('identity',
-  files('authenticator.cc', 'base64.cc', 'base64url.cc', 'bearer.cc', 'claim_path.cc',
+  files('authenticator.cc', 'base64.cc', 'bearer.cc', 'claim_path.cc',
         'discovery.cc', 'ed25519.cc', 'fetch.cc', 'identity_claim.cc', 'key_source.cc', 'keys.cc',
         'options.cc', 'secrets.cc', 'signatures.cc', 'tenant_headers.cc', 'token.cc',
         'grant.cc', 'token_cache.cc', 'trusted_proxies.cc', 'user_id.cc'),

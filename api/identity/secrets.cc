@@ -1,6 +1,6 @@
 #include "api/identity/secrets.h"
 
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 #include "api/identity/bearer.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"

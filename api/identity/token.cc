@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 #include "engine/base/guard.h"
 
 namespace api {

@@ -5,7 +5,9 @@
 #include <cmath>
 #include <utility>
 
+#include <absl/strings/escaping.h>
 #include <absl/strings/str_format.h>
+#include <re2/re2.h>
 
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
@@ -110,20 +112,12 @@ absl::StatusOr<std::string> ScalarText(const Value& value) {
 }
 
 absl::StatusOr<Value> ParseBase64(std::string_view text) {
-  constexpr std::string_view kAlphabet =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  const std::string_view digits = text.substr(0, text.find_last_not_of('=') + 1);
-  if (text.size() % 4 != 0 || text.size() - digits.size() > 2 ||
-      digits.find_first_not_of(kAlphabet) != std::string_view::npos) {
-    return absl::InvalidArgumentError("the string is not base64");
-  }
+  // Abseil alone would also accept blanks and missing padding, which Kubernetes refuses.
+  static const auto* const syntax = new re2::RE2("[A-Za-z0-9+/]*={0,2}");
   std::string bytes;
-  std::size_t bits = 0;
-  for (std::size_t i = 0; i < digits.size(); ++i) {
-    bits = (bits << 6) | kAlphabet.find(digits[i]);
-    if (i % 4 != 0) {
-      bytes += static_cast<char>(bits >> (6 - i % 4 * 2));
-    }
+  if (text.size() % 4 != 0 || !re2::RE2::FullMatch({text.data(), text.size()}, *syntax) ||
+      !absl::Base64Unescape({text.data(), text.size()}, &bytes)) {
+    return absl::InvalidArgumentError("the string is not base64");
   }
   return Value::Bytes(std::move(bytes));
 }

@@ -4,7 +4,6 @@
 #include "api/control/people/cookie.h"
 #include "api/dispatch/cursor.h"
 #include "api/identity/base64.h"
-#include "api/identity/base64url.h"
 #include "api/identity/token.h"
 #include "api/identity/user_id.h"
 #include "api/resources/list_cursor.h"

@@ -9,7 +9,7 @@
 #include <openssl/evp.h>
 #include <openssl/rsa.h>
 
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 #include "engine/base/check.h"
 
 namespace support {

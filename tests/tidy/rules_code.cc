@@ -275,8 +275,11 @@ Violations CheckBannedCalls(const SourceTree& tree) {
     CheckBans(file, kBansEverywhere, violations);
     if (IsProduct(file)) {
       for (const Include& include : IncludesOf(file)) {
+        const bool is_base64 = include.path == "absl/strings/escaping.h" &&
+                               (file.path == "api/identity/base64.cc" ||
+                                file.path == "projections/cel/conversions.cc");
         if (include.path.starts_with("absl/strings/") &&
-            include.path != "absl/strings/str_format.h") {
+            include.path != "absl/strings/str_format.h" && !is_base64) {
           violations.push_back(
               absl::StrFormat("%s:%d: %s is banned: absl::string_view is a type of its own here",
                               file.path, include.line, include.path));

@@ -185,6 +185,12 @@ TEST(BannedCallsTest, OneHeaderOfTheStringsLibraryIsAllowed) {
               ElementsAre(StartsWith("api/a.cc:1:")));
 }
 
+TEST(BannedCallsTest, OnlyTheDecodersOfBase64MayUseAbseilsEscaping) {
+  const std::string include = "#include <absl/strings/escaping.h>\n";
+  EXPECT_THAT(CheckBannedCalls(Tree({{"api/a.cc", include}, {"api/identity/base64.cc", include}})),
+              ElementsAre(StartsWith("api/a.cc:1:")));
+}
+
 TEST(GuardIdsTest, AreUniqueAndWellFormed) {
   EXPECT_THAT(CheckGuardIds(Tree({{"engine/a.cc", "if (GUARD(\"journal.dense\", a == b)) {\n"},
                                   {"engine/b.cc", "\nGUARD_AGAINST(\"journal.dense\", x);\n"}})),

@@ -4,7 +4,7 @@
 #include "api/control/console/handlers.h"
 #include "api/control/console/web_files.h"
 #include "api/http/path_prefix.h"
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 #include "engine/base/sha256.h"
 
 namespace api {

@@ -3,7 +3,7 @@
 #include <openssl/crypto.h>
 
 #include "api/common/json_path.h"
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 #include "engine/audit_text.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"

@@ -7,7 +7,6 @@
 #include "api/control/people/claims.h"
 #include "api/control/shared/issuer_access.h"
 #include "api/identity/base64.h"
-#include "api/identity/base64url.h"
 #include "api/identity/token.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"

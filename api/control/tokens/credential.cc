@@ -3,7 +3,7 @@
 #include <absl/strings/str_format.h>
 #include <boost/json/serialize.hpp>
 
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 #include "api/identity/secrets.h"
 #include "api/identity/token.h"
 #include "api/policy/document.h"

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 
 namespace api {
 namespace {

@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "api/common/json.h"
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 #include "tests/api/identity/verifies.h"
 #include "tests/support/seeded_random.h"
 #include "tests/support/token_key.h"

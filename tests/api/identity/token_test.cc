@@ -6,7 +6,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 #include "tests/support/status_matchers.h"
 #include "tests/support/token_key.h"
 

@@ -1,7 +1,7 @@
 // Logins with the claims, browsers and faults that companies have.
 
 #include "api/control/people/cookie.h"
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 #include "engine/base/sha256.h"
 #include "tests/control_plane/people/stand_in.h"
 #include "tests/support/certificate.h"

@@ -5,7 +5,6 @@
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/identity/base64.h"
-#include "api/identity/base64url.h"
 #include "engine/base/sha256.h"
 #include "engine/base/text.h"
 #include "tests/support/token_key.h"

@@ -1,7 +1,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/control/people/cookie.h"
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 #include "engine/base/thread.h"
 #include "tests/control_plane/tokens/fixture.h"
 

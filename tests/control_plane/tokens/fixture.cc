@@ -3,7 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/quoting.h"
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 #include "api/identity/ed25519.h"
 #include "api/identity/secrets.h"
 #include "engine/audit_cover.h"

@@ -1,6 +1,6 @@
 #include <absl/strings/str_format.h>
 
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 #include "tests/control_plane/tokens/fixture.h"
 #include "tests/support/seeded_random.h"
 

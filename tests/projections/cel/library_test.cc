@@ -144,7 +144,10 @@ TEST(CelLibraryTest, QuantitiesVersionsAndFormats) {
 
 TEST(CelLibraryTest, TheFormatsOfSchemasAreParsed) {
   EXPECT_EQ(ParseBase64("aGFsbw==")->bytes(), "halo");
-  EXPECT_FALSE(ParseBase64("a===").ok());
+  EXPECT_EQ(ParseBase64("Zh==")->bytes(), "f");
+  for (const char* bad : {"a===", "Zg", "Zg  ", "Zg..", "Z=g=", "-_8="}) {
+    EXPECT_FALSE(ParseBase64(bad).ok()) << bad;
+  }
   EXPECT_EQ(ParseDate("1970-01-02")->timestamp(), absl::FromUnixSeconds(86400));
 }
 

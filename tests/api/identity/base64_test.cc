@@ -1,4 +1,4 @@
-#include "api/identity/base64url.h"
+#include "api/identity/base64.h"
 
 #include <gtest/gtest.h>
 
@@ -23,6 +23,15 @@ TEST(Base64UrlTest, OneTextForEachSequenceOfBytes) {
   // Bits at the end, padding, the other alphabet, a line break, half a byte.
   for (const char* bad : {"Zh", "Zg==", "+/8", "Zm9v\n", "Z", "Zm9vZ", "Zm 9v"}) {
     EXPECT_EQ(DecodeBase64Url(bad), std::nullopt) << bad;
+  }
+}
+
+TEST(Base64Test, OnlyPaddedTextInTheStandardAlphabetIsRead) {
+  EXPECT_EQ(EncodeBase64("\xfb\xff"), "+/8=");
+  EXPECT_EQ(DecodeBase64("+/8="), "\xfb\xff");
+  EXPECT_EQ(DecodeBase64(""), "");
+  for (const char* bad : {"Zh==", "Zg", "Zg..", "-_8=", "Zm9v\n", "Zm 9v"}) {
+    EXPECT_EQ(DecodeBase64(bad), std::nullopt) << bad;
   }
 }
 
