@@ -6,6 +6,7 @@
 
 #include "engine/base/bytes.h"
 #include "engine/base/clock.h"
+#include "engine/base/percent.h"
 #include "engine/base/text.h"
 
 namespace api {
@@ -69,29 +70,11 @@ std::optional<std::string> PercentDecode(std::string_view text, bool plus_is_spa
   if (std::ranges::all_of(text, is_plain)) {
     return std::string(text);
   }
-  std::string out;
-  out.reserve(text.size());
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    char c = text[i];
-    if (c == '%') {
-      const auto byte = i + 2 < text.size() ? engine::FromHex(text.substr(i + 1, 2)) : std::nullopt;
-      if (!byte) {
-        return std::nullopt;
-      }
-      c = byte->front();
-      i += 2;
-    } else if (c == '+' && plus_is_space) {
-      c = ' ';
-    }
-    if (c == '\0') {
-      return std::nullopt;
-    }
-    out.push_back(c);
-  }
-  if (!engine::IsUtf8(out)) {
+  auto [bytes, is_valid] = engine::DecodePercents(text, plus_is_space ? ' ' : '+');
+  if (!is_valid || bytes.find('\0') != std::string::npos || !engine::IsUtf8(bytes)) {
     return std::nullopt;
   }
-  return out;
+  return std::move(bytes);
 }
 
 bool EqualsIgnoreCase(std::string_view a, std::string_view b) {

@@ -3,6 +3,8 @@
 #include <charconv>
 #include <cstddef>
 
+#include "engine/base/percent.h"
+
 namespace api {
 namespace {
 
@@ -93,22 +95,6 @@ std::string Join(std::string_view scheme, const std::optional<std::string_view>&
   return uri;
 }
 
-std::string PercentDecoded(std::string_view text) {
-  std::string out;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    unsigned byte = 0;
-    const char* const digits = text.data() + at + 1;
-    if (text[at] == '%' && text.size() - at > 2 &&
-        std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
-      out += static_cast<char>(byte);
-      at += 2;
-    } else {
-      out += text[at];
-    }
-  }
-  return out;
-}
-
 std::string Unescaped(std::string_view step) {
   std::string out;
   for (std::size_t at = 0; at < step.size(); ++at) {
@@ -131,7 +117,7 @@ const JsonValue* Element(const JsonArray& array, std::string_view step) {
 UriAndFragment ResolveUri(std::string_view base, std::string_view reference) {
   UriAndFragment result;
   if (const std::size_t hash = reference.find('#'); hash != std::string_view::npos) {
-    result.fragment = PercentDecoded(reference.substr(hash + 1));
+    result.fragment = engine::DecodePercents(reference.substr(hash + 1)).bytes;
     reference = reference.substr(0, hash);
   }
   const Parts from = Split(base);

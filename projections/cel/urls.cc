@@ -1,11 +1,10 @@
 // Implements Kubernetes' URL library. A URL is absolute, or is an absolute path.
 
-#include <charconv>
-
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
 #include "engine/base/bytes.h"
+#include "engine/base/percent.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 #include "projections/cel/library.h"
@@ -27,24 +26,6 @@ enum UrlField {
   kUrlFields
 };
 
-std::optional<std::string> Unescape(std::string_view text, char plus = '+') {
-  std::string out;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    if (text[at] != '%') {
-      out += text[at] == '+' ? plus : text[at];
-      continue;
-    }
-    unsigned char byte = 0;
-    const char* const digits = text.data() + at + 1;
-    at += 2;
-    if (at >= text.size() || std::from_chars(digits, digits + 2, byte, 16).ptr != digits + 2) {
-      return std::nullopt;
-    }
-    out += static_cast<char>(byte);
-  }
-  return out;
-}
-
 bool IsUnreservedOr(char c, std::string_view others) {
   const char lower = engine::LowerAscii(c);
   return (lower >= 'a' && lower <= 'z') || engine::IsDigit(c) || c == '-' || c == '_' || c == '.' ||
@@ -56,7 +37,7 @@ Value EscapedPath(std::string_view path) {
   if (std::ranges::all_of(path, [](char c) { return IsUnreservedOr(c, "$&+,/:;=@!'()*[]%"); })) {
     return TextValue(path);
   }
-  const std::string plain = *Unescape(path);
+  const std::string plain = engine::DecodePercents(path).bytes;
   std::string out;
   for (const char c : plain) {
     if (IsUnreservedOr(c, "$&+,/:;=@")) {
@@ -75,11 +56,12 @@ Outcome Query(const Args& args) {
   while (!rest.empty()) {
     std::string_view pair = TakeUntil(rest, '&');
     // Go drops the pairs that it cannot read.
-    if (pair.empty() || pair.find(';') != std::string_view::npos || !Unescape(pair)) {
+    if (pair.empty() || pair.find(';') != std::string_view::npos ||
+        !engine::DecodePercents(pair).is_valid) {
       continue;
     }
-    const std::string key = *Unescape(TakeUntil(pair, '='), ' ');
-    const std::string value = *Unescape(pair, ' ');
+    const std::string key = engine::DecodePercents(TakeUntil(pair, '='), ' ').bytes;
+    const std::string value = engine::DecodePercents(pair, ' ').bytes;
     if (!engine::IsUtf8(key) || !engine::IsUtf8(value)) {
       return absl::InvalidArgumentError("the query is not UTF-8");
     }
@@ -96,10 +78,11 @@ bool ReadAuthority(std::string_view authority, Value::List& fields) {
   static const auto* const syntax =
       new re2::RE2(R"(([\w.:~!$&'()*+,;=%@-]*@)?)"
                    R"(([\w.:~!$&'()*+,;=<>"\[\]-]|[^\x00-\x7F]|%25|%[89a-fA-F])*)");
-  if (!re2::RE2::FullMatch(std::string(authority), *syntax) || !Unescape(authority)) {
+  if (!re2::RE2::FullMatch(std::string(authority), *syntax) ||
+      !engine::DecodePercents(authority).is_valid) {
     return false;
   }
-  const std::string host = *Unescape(authority.substr(authority.rfind('@') + 1));
+  const std::string host = engine::DecodePercents(authority.substr(authority.rfind('@') + 1)).bytes;
   std::string_view name = host;
   const bool has_brackets = host.starts_with('[');
   const std::size_t colon = host.rfind(':');
@@ -145,7 +128,7 @@ bool ReadUri(std::string_view text, bool is_reference, Value::List& fields) {
     rest.remove_prefix(end);
   }
   fields[kPath] = TextValue(rest);
-  return Unescape(rest).has_value();
+  return engine::DecodePercents(rest).is_valid;
 }
 
 Outcome ReadUrl(const Args& args) {
@@ -159,7 +142,7 @@ Outcome ReadUrl(const Args& args) {
   std::string_view rest = args[0].text();
   Value::List fields;
   if (!is_valid || !ReadUri(TakeUntil(rest, '#'), /*is_reference=*/true, fields) ||
-      !Unescape(rest)) {
+      !engine::DecodePercents(rest).is_valid) {
     return absl::InvalidArgumentError("the string is not an absolute URL or path");
   }
   RETURN_IF_ERROR(args.budget.Spend(ByteLength(fields[kPath])));
