@@ -14,6 +14,6 @@ common_lib = static_library('common',
   files('amounts.cc', 'encodings.cc', 'runner_lease.cc', 'yaml.cc', 'yaml_scanner.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc,
-  dependencies: [pch_dep, base_dep, crypto_dep, json_dep, re2_dep])
+  dependencies: [pch_dep, base_dep, crypto_dep, icu_dep, json_dep, re2_dep])
 common_dep = declare_dependency(link_with: common_lib, include_directories: root_inc,
-  dependencies: [base_dep, json_dep])
+  dependencies: [base_dep, icu_dep, json_dep])

@@ -4,6 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/code_point.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 
@@ -26,11 +27,7 @@ std::string PrintableJson(std::string_view json) {
     if (first < 0x7F || GUARD("cli.printable-json", !ActsOnTerminal(character))) {
       printable += character;
     } else {
-      unsigned code = character.size() > 1 ? first & (0x7FU >> character.size()) : first;
-      for (std::size_t i = 1; i < character.size(); ++i) {
-        code = code << 6 | (static_cast<unsigned char>(character[i]) & 0x3FU);
-      }
-      absl::StrAppendFormat(&printable, "\\u%04x", character.empty() ? 0xFFFD : code);
+      absl::StrAppendFormat(&printable, "\\u%04x", FirstCodePoint(json));
     }
     json.remove_prefix(std::max<std::size_t>(character.size(), 1));
   }

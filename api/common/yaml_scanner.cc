@@ -7,6 +7,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/code_point.h"
 #include "api/common/encodings.h"
 #include "api/common/text_file.h"
 #include "api/common/yaml.h"
@@ -56,11 +57,7 @@ std::string QuotedYaml(std::string_view text) {
   std::string quoted = "\"";
   while (!text.empty()) {
     const std::size_t size = engine::Utf8SequenceLength(text);
-    std::uint32_t code = static_cast<unsigned char>(text.front());
-    code = size == 0 ? 0xFFFD : code & (0xFFU >> size);
-    for (std::size_t i = 1; i < size; ++i) {
-      code = code << 6 | (static_cast<unsigned char>(text[i]) & 0x3FU);
-    }
+    const std::uint32_t code = FirstCodePoint(text);
     if (const std::size_t at = kEscaped.find(text.front()); at != std::string_view::npos) {
       quoted += {'\\', kLetters[at]};
     } else if (code >= ' ' && code <= '~') {

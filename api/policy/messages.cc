@@ -3,6 +3,7 @@
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
+#include "api/common/code_point.h"
 #include "engine/base/bytes.h"
 
 namespace api::policy {
@@ -20,10 +21,7 @@ std::string WithCharactersEscaped(std::string_view text, const RE2& characters) 
   re2::StringPiece rest(text.data(), text.size());
   const char* copied = rest.data();
   for (re2::StringPiece found; RE2::FindAndConsume(&rest, characters, &found);) {
-    unsigned code = static_cast<unsigned char>(found[0]) & (found.size() == 1 ? 0x7FU : 0x1FU);
-    for (const char byte : found.substr(1)) {
-      code = code << 6 | (static_cast<unsigned char>(byte) & 0x3FU);
-    }
+    const std::uint32_t code = FirstCodePoint({found.data(), found.size()});
     out.append(copied, found.data()).append(absl::StrFormat("\\u%04x", code));
     copied = rest.data();
   }
