@@ -1,14 +1,13 @@
 #include "api/cli/audit_copy.h"
 
-#include <array>
-#include <cstring>
-#include <sstream>
+#include <memory>
 
 #include <absl/strings/str_format.h>
 #include <zlib.h>
 
 #include "api/common/json_path.h"
 #include "api/common/text_file.h"
+#include "api/common/text_reader.h"
 #include "engine/audit_text.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
@@ -20,39 +19,21 @@ namespace {
 
 constexpr std::size_t kMaxCopiedObjectBytes = std::size_t{16} << 20;
 
-// CopyFile reads a plain file or one in gzip.
-class CopyFile : public std::streambuf {
- public:
-  explicit CopyFile(const std::string& path) : file_(gzopen(path.c_str(), "rbe"), gzclose) {
-    fault_ = file_ == nullptr ? std::strerror(errno) : "";
+// zlib reads a plain file as well as one in gzip.
+absl::StatusOr<std::string> ReadCopiedBytes(gzFile file) {
+  std::string bytes(kFilePartBytes, '\0');
+  if (const int size = gzread(file, bytes.data(), kFilePartBytes); size > 0) {
+    bytes.resize(static_cast<std::size_t>(size));
+    return bytes;
   }
-
-  // It is empty unless the file could not be read to its end.
-  const std::string& fault() const { return fault_; }
-  bool is_compressed() const { return file_ != nullptr && gzdirect(file_.get()) == 0; }
-
- private:
-  int_type underflow() override {
-    if (!fault_.empty()) {
-      return traits_type::eof();
-    }
-    const int size = gzread(file_.get(), buffer_.data(), static_cast<unsigned>(buffer_.size()));
-    if (size > 0) {
-      setg(buffer_.data(), buffer_.data(), buffer_.data() + size);
-      return traits_type::to_int_type(buffer_[0]);
-    }
-    int code = Z_OK;
-    gzerror(file_.get(), &code);
-    if (GUARD_AGAINST("export.whole-gzip", code != Z_OK)) {
-      fault_ = code == Z_ERRNO ? std::strerror(errno) : "the gzip data is damaged or cut off";
-    }
-    return traits_type::eof();
+  int code = Z_OK;
+  gzerror(file, &code);
+  if (GUARD_AGAINST("export.whole-gzip", code != Z_OK)) {
+    return code == Z_ERRNO ? FileUnreadable("the file")
+                           : absl::DataLossError("the gzip data is damaged or cut off");
   }
-
-  const std::unique_ptr<gzFile_s, decltype(&gzclose)> file_;
-  std::string fault_;
-  std::array<char, 65536> buffer_{};
-};
+  return "";
+}
 
 struct CopiedObject {
   std::string text;  // It is empty at the end of the input.
@@ -211,20 +192,14 @@ absl::Status VisitCopiedEntries(std::streambuf& input, const EntryVisitor& visit
 
 absl::Status ReadAuditCopy(const std::string& path, const EntryVisitor& visit) {
   RETURN_IF_ERROR(CheckFileSize(path, SIZE_MAX));  // A device would never end.
-  CopyFile file(path);
-  std::streambuf* input = &file;
-  // A copy can be larger than memory. Only UTF-16 is read whole, and a file that fails to say why.
-  std::stringbuf decoded;
-  if ((file.sgetc() >= 0xFE || !file.fault().empty()) && !file.is_compressed()) {
-    ASSIGN_OR_RETURN(std::string text, ReadTextFile(path, kMaxDataFileBytes));
-    decoded.str(std::move(text));
-    input = &decoded;
+  const std::unique_ptr<gzFile_s, decltype(&gzclose)> file(gzopen(path.c_str(), "rbe"), gzclose);
+  if (file == nullptr) {
+    return FileUnreadable(path);
   }
+  TextReader input("the file", [&] { return ReadCopiedBytes(file.get()); });
   std::uint64_t line = 1;
-  absl::Status status = VisitCopiedEntries(*input, visit, line);
-  if (!file.fault().empty()) {
-    status = absl::DataLossError(file.fault());
-  }
+  const absl::Status visited = VisitCopiedEntries(input, visit, line);
+  const absl::Status status = input.status().ok() ? visited : input.status();
   return {status.code(), absl::StrFormat("%s:%d: %s", path, line, engine::MessageOf(status))};
 }
 

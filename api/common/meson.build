@@ -11,7 +11,7 @@ version_lib = static_library('version', version_source, include_directories: roo
 common_lib = static_library('common',
   files('durable_file.cc', 'gcm.cc', 'json_fields.cc', 'json_path.cc', 'quoting.cc',
         'terminal_text.cc', 'text_file.cc', 'typed_groups.cc', 'typed_token.cc'),
-  files('amounts.cc', 'encodings.cc', 'runner_lease.cc', 'yaml.cc', 'yaml_scanner.cc'),
+  files('amounts.cc', 'runner_lease.cc', 'text_reader.cc', 'yaml.cc', 'yaml_scanner.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc,
   dependencies: [pch_dep, base_dep, crypto_dep, icu_dep, json_dep, re2_dep])

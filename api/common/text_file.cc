@@ -5,7 +5,6 @@
 #include <cerrno>
 #include <cstring>
 #include <istream>
-#include <optional>
 #include <utility>
 
 #include <absl/strings/str_format.h>
@@ -15,7 +14,7 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "api/common/encodings.h"
+#include "api/common/text_reader.h"
 #include "engine/base/disk.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -25,24 +24,9 @@
 namespace api {
 namespace {
 
-std::string DecodeText(std::string bytes) {
-  if (bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF")) {
-    return ConvertToUtf8(bytes, "UTF-16").value_or(bytes);
-  }
-  bytes.erase(0, bytes.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
-  return bytes;
-}
-
 absl::Status FileTooLarge(const std::string& path, std::size_t max_bytes) {
   return absl::FailedPreconditionError(
       absl::StrFormat("%s is larger than %d MiB", path, max_bytes >> 20));
-}
-
-absl::Status FileUnreadable(const std::string& path) {
-  if (path.find("://") != std::string::npos) {  // It may hold a password.
-    return absl::NotFoundError("the path of a file is needed here, not a URL");
-  }
-  return absl::NotFoundError(absl::StrFormat("cannot read %s: %s", path, std::strerror(errno)));
 }
 
 // Returns whether a writer has sent something or has left. Other files than pipes pass at once.
@@ -61,22 +45,41 @@ bool AwaitPipeWriter(const std::string& path, int fd) {
 }
 
 absl::StatusOr<std::string> ReadToEnd(const std::string& name, int fd, std::size_t max_bytes) {
-  std::string bytes;
-  std::array<char, 4096> buffer{};
-  while (GUARD("text-file.bounded", bytes.size() <= max_bytes)) {
-    const ssize_t size = TEMP_FAILURE_RETRY(read(fd, buffer.data(), buffer.size()));
-    if (size < 0) {
-      return FileUnreadable(name);
+  std::size_t size = 0;
+  TextReader reader(name, [&]() -> absl::StatusOr<std::string> {
+    ASSIGN_OR_RETURN(std::string bytes, ReadSomeBytes(name, fd));
+    size += bytes.size();
+    if (!GUARD("text-file.bounded", size <= max_bytes)) {
+      return FileTooLarge(name, max_bytes);
     }
-    if (size == 0) {
-      return bytes;
-    }
-    bytes.append(buffer.data(), static_cast<std::size_t>(size));
+    return bytes;
+  });
+  std::string text;
+  for (std::string_view part = reader.Next(); !part.empty(); part = reader.Next()) {
+    text += part;
   }
-  return FileTooLarge(name, max_bytes);
+  RETURN_IF_ERROR(reader.status());
+  return text;
 }
 
 }  // namespace
+
+absl::Status FileUnreadable(const std::string& path) {
+  if (path.find("://") != std::string::npos) {  // It may hold a password.
+    return absl::NotFoundError("the path of a file is needed here, not a URL");
+  }
+  return absl::NotFoundError(absl::StrFormat("cannot read %s: %s", path, std::strerror(errno)));
+}
+
+absl::StatusOr<std::string> ReadSomeBytes(const std::string& name, int fd) {
+  std::string bytes(kFilePartBytes, '\0');
+  const ssize_t size = TEMP_FAILURE_RETRY(read(fd, bytes.data(), bytes.size()));
+  if (size < 0) {
+    return FileUnreadable(name);
+  }
+  bytes.resize(static_cast<std::size_t>(size));
+  return bytes;
+}
 
 absl::Status CheckFileSize(const std::string& path, std::size_t max_bytes) {
   struct stat file{};
@@ -102,16 +105,15 @@ absl::StatusOr<std::string> ReadTextFile(const std::string& path, std::size_t ma
   const bool had_writer = AwaitPipeWriter(path, file.get());
   // A writer that is there may take its time, for example to ask for a password.
   fcntl(file.get(), F_SETFL, 0);
-  ASSIGN_OR_RETURN(std::string bytes, ReadToEnd(path, file.get(), max_bytes));
-  if (bytes.empty() && !had_writer) {
+  ASSIGN_OR_RETURN(std::string text, ReadToEnd(path, file.get(), max_bytes));
+  if (text.empty() && !had_writer) {
     return absl::NotFoundError(absl::StrFormat("no program writes to the pipe %s", path));
   }
-  return DecodeText(std::move(bytes));
+  return text;
 }
 
 absl::StatusOr<std::string> ReadStandardInput(std::size_t max_bytes) {
-  ASSIGN_OR_RETURN(std::string bytes, ReadToEnd("standard input", STDIN_FILENO, max_bytes));
-  return DecodeText(std::move(bytes));
+  return ReadToEnd("standard input", STDIN_FILENO, max_bytes);
 }
 
 bool ReadBoundedLine(std::istream& input, std::string& line, std::size_t max_bytes) {

@@ -16,14 +16,21 @@ inline constexpr std::size_t kMaxSecretFileBytes = std::size_t{1} << 20;
 inline constexpr std::size_t kMaxTextFileBytes = std::size_t{64} << 20;
 // This is for files that programs write, such as exports.
 inline constexpr std::size_t kMaxDataFileBytes = std::size_t{2} << 30;
+// Files are read in parts of this size.
+inline constexpr std::size_t kFilePartBytes = std::size_t{64} << 10;
 
 // Fails with kFailedPrecondition if the file is too large, or is a device such as /dev/zero. It
 // opens nothing, so it suits files that a library reads, and a missing file passes. Blocks.
 absl::Status CheckFileSize(const std::string& path, std::size_t max_bytes = kMaxTextFileBytes);
 
-// Returns the whole file without a byte-order mark. UTF-16 that has a mark, as Windows tools write
-// it, is converted to UTF-8; all other bytes are kept. `path` may be a pipe. Blocks. Fails with
-// kNotFound, naming the cause, or as CheckFileSize does.
+// Returns kNotFound with the cause that errno has.
+absl::Status FileUnreadable(const std::string& path);
+
+// Returns the next bytes of an open file, or none at its end. Blocks. Fails with kNotFound.
+absl::StatusOr<std::string> ReadSomeBytes(const std::string& name, int fd);
+
+// Returns the whole file as TextReader decodes it. `path` may be a pipe. Blocks. Fails with
+// kNotFound, naming the cause, or as CheckFileSize and TextReader do.
 absl::StatusOr<std::string> ReadTextFile(const std::string& path,
                                          std::size_t max_bytes = kMaxTextFileBytes);
 

@@ -537,6 +537,9 @@ absl::Status AtLine(const YamlValue& value, std::string_view what) {
 }
 
 std::string YamlHint(std::string_view text) {
+  if (text.find('\0') != std::string_view::npos) {
+    return " (the file has NUL bytes; UTF-16 and UTF-32 need a byte-order mark)";
+  }
   if (text.starts_with("```")) {
     return " (remove the Markdown fence)";
   }

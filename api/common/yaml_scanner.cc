@@ -2,13 +2,11 @@
 
 #include <algorithm>
 #include <charconv>
-#include <optional>
 #include <utility>
 
 #include <absl/strings/str_format.h>
 
 #include "api/common/code_point.h"
-#include "api/common/encodings.h"
 #include "api/common/text_file.h"
 #include "api/common/yaml.h"
 #include "engine/base/bytes.h"
@@ -23,21 +21,6 @@ constexpr char kBackslashAdvice[] =
 
 bool IsYamlBlank(char c) {
   return c == ' ' || c == '\t';
-}
-
-// YAML tells UTF-16 and UTF-32 by their mark, or by the zeros of the first character.
-std::optional<std::string> FromWideYaml(std::string_view text) {
-  if (text.size() < 2) {
-    return std::nullopt;
-  }
-  constexpr std::string_view kZeros("\0\0", 2);
-  if (text[0] == '\0' || text.starts_with("\xFE\xFF")) {
-    return ConvertToUtf8(std::string(text), text.starts_with(kZeros) ? "UTF-32BE" : "UTF-16BE");
-  }
-  if (text[1] == '\0' || text.starts_with("\xFF\xFE")) {
-    return ConvertToUtf8(std::string(text), text.substr(2, 2) == kZeros ? "UTF-32LE" : "UTF-16LE");
-  }
-  return std::nullopt;
 }
 
 // One line break becomes a space, and of several the first is dropped.
@@ -79,10 +62,6 @@ void ThrowInvalidYaml(int line, std::string_view cause) {
 YamlScanner::YamlScanner(std::string_view text) {
   if (text.size() > kMaxTextFileBytes) {
     throw YamlError{1, "the text is larger than 64 MiB"};
-  }
-  const std::optional<std::string> converted = FromWideYaml(text);
-  if (converted) {
-    text = *converted;
   }
   text_.reserve(text.size());
   while (!text.empty()) {

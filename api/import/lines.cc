@@ -3,6 +3,7 @@
 #include <fcntl.h>
 
 #include "api/common/text_file.h"
+#include "api/common/text_reader.h"
 #include "api/import/import.h"
 #include "engine/base/disk.h"
 #include "engine/base/status_macros.h"
@@ -46,22 +47,16 @@ struct LineSplitter {
   std::uint64_t number = 1;
 };
 
-absl::Status SplitFile(const std::string& path, int fd, LineSplitter& lines) {
-  std::string buffer(std::size_t{1} << 16, '\0');
-  for (std::uint64_t offset = 0; !buffer.empty(); offset += buffer.size()) {
-    ASSIGN_OR_RETURN(const auto size, engine::ReadAt(fd, buffer.data(), buffer.size(), offset));
-    buffer.resize(size);
-    if (offset == 0 && (buffer.starts_with("\xFF\xFE") || buffer.starts_with("\xFE\xFF"))) {
-      ASSIGN_OR_RETURN(buffer, ReadTextFile(path, kMaxDataFileBytes));
-      return buffer.find('\0') == std::string::npos
-                 ? lines.Feed(buffer + "\n")
-                 : absl::InvalidArgumentError("the file is neither UTF-8 nor valid UTF-16");
-    }
-    if (offset == 0 && buffer.starts_with("\x1F\x8B")) {
-      return absl::InvalidArgumentError("the file is compressed; unpack it with gunzip");
-    }
-    RETURN_IF_ERROR(lines.Feed(buffer));
+absl::Status SplitFile(int fd, LineSplitter& lines) {
+  TextReader reader("the file", [fd] { return ReadSomeBytes("the file", fd); });
+  std::string_view part = reader.Next();
+  if (part.starts_with("\x1F\x8B")) {
+    return absl::InvalidArgumentError("the file is compressed; unpack it with gunzip");
   }
+  for (; !part.empty(); part = reader.Next()) {
+    RETURN_IF_ERROR(lines.Feed(part));
+  }
+  RETURN_IF_ERROR(reader.status());
   return lines.EndLine();
 }
 
@@ -73,7 +68,7 @@ absl::Status ForEachLine(const std::string& path, const LineTaker& take) {
     return engine::DiskError("cannot read the file");
   }
   LineSplitter lines{take};
-  const absl::Status status = SplitFile(path, file.get(), lines);
+  const absl::Status status = SplitFile(file.get(), lines);
   return At("line " + std::to_string(lines.number), status);
 }
 

@@ -14,7 +14,7 @@ using LineTaker = std::function<absl::Status(std::string_view line)>;
 using LineSource = std::function<absl::Status(const LineTaker& take)>;
 
 // Calls `take` with each line that is not blank, trimmed. Errors name the line's number. A line
-// ends with LF, CRLF or CR and has at most 16 MiB. Only UTF-16 is read into memory whole.
+// ends with LF, CRLF or CR and has at most 16 MiB. The file may exceed the memory.
 absl::Status ForEachLine(const std::string& path, const LineTaker& take);
 
 }  // namespace api::importing

@@ -84,7 +84,6 @@ absl::Status RunCommand(const Config& config) {
     return PrintLine(config.message);
   }
   if (config.command == Config::kDecryptPairs) {
-    std::ios::sync_with_stdio(false);  // Otherwise standard input is read byte by byte.
     return DecryptPairs(config.input, config.keys, config.allow_plaintext, PrintPair);
   }
   if (config.command == Config::kExportPairs) {

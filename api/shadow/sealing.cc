@@ -1,16 +1,16 @@
 #include "api/shadow/sealing.h"
 
 #include <algorithm>
-#include <filesystem>
-#include <fstream>
-#include <iostream>
-#include <sstream>
+#include <istream>
 
 #include <absl/strings/str_format.h>
+#include <fcntl.h>
+#include <unistd.h>
 
 #include "api/common/gcm.h"
 #include "api/common/json.h"
 #include "api/common/text_file.h"
+#include "api/common/text_reader.h"
 #include "api/identity/base64.h"
 #include "api/policy/messages.h"
 #include "engine/base/bytes.h"
@@ -88,23 +88,17 @@ absl::StatusOr<std::string> PairKeys::Open(std::string_view row, bool allow_plai
 
 absl::Status DecryptPairs(const std::string& path, const PairKeys& keys, bool allow_plaintext,
                           const std::function<absl::Status(std::string_view row)>& take) {
-  std::istream* input = &std::cin;
-  std::ifstream file;
-  std::istringstream converted;
-  if (path != "-") {
-    file.open(path);
-    input = &file;
-    // PowerShell redirects output as UTF-16, whose mark starts with one of the two highest bytes.
-    if (std::error_code error;
-        file.peek() >= 0xFE && std::filesystem::is_regular_file(path, error)) {
-      ASSIGN_OR_RETURN(std::string text, ReadTextFile(path, kMaxDataFileBytes));
-      converted.str(std::move(text));
-      input = &converted;
-    }
+  const std::string name = path == "-" ? "standard input" : path;
+  const engine::Fd file(path == "-" ? dup(STDIN_FILENO) : open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (file.get() < 0) {
+    return FileUnreadable(name);
   }
+  TextReader reader(name, [&] { return ReadSomeBytes(name, file.get()); });
+  std::istream input(&reader);
   constexpr std::size_t kMaxRowBytes = std::size_t{256} << 20;
   std::string line;
-  for (std::int64_t number = 1; ReadBoundedLine(*input, line, kMaxRowBytes); ++number) {
+  for (std::int64_t number = 1; ReadBoundedLine(input, line, kMaxRowBytes); ++number) {
+    RETURN_IF_ERROR(reader.status());
     if (line.size() > kMaxRowBytes) {
       return absl::DataLossError(absl::StrFormat("line %d is longer than 256 MiB", number));
     }
@@ -119,7 +113,7 @@ absl::Status DecryptPairs(const std::string& path, const PairKeys& keys, bool al
     }
     RETURN_IF_ERROR(take(*row));
   }
-  return input->eof() ? absl::OkStatus() : engine::DiskError("cannot read " + path);
+  return reader.status();
 }
 
 }  // namespace api::shadow

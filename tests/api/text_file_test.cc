@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 #include <unistd.h>
 
+#include "api/common/text_reader.h"
 #include "engine/base/disk.h"
 #include "tests/support/private_directory.h"
 #include "tests/support/status_matchers.h"
@@ -20,15 +21,34 @@ TEST(TextFileTest, DecodesWhatEditorsWrite) {
     return ReadTextFile(*directory->Write("file", bytes)).value_or("failed");
   };
   for (const std::string& bytes :
-       {"zé"s, "\xEF\xBB\xBFzé"s, "\xFF\xFEz\0\xE9\0"s, "\xFE\xFF\0z\0\xE9"s}) {
+       {"zé"s, "\xEF\xBB\xBFzé"s, "\xFF\xFEz\0\xE9\0"s, "\xFE\xFF\0z\0\xE9"s,
+        "\xFF\xFE\0\0z\0\0\0\xE9\0\0\0"s, "\0\0\xFE\xFF\0\0\0z\0\0\0\xE9"s}) {
     EXPECT_EQ(read(bytes), "zé");
   }
   for (const std::string& kept :
-       {""s, " z \r\n"s, "\xFF\xFEz"s, "\xFF\xFE\0\0z\0\0\0"s, std::string(10000, 'z')}) {
+       {""s, " z \r\n"s, "+/v8key="s, "caf\xE9"s, "z\0"s, std::string(100'000, 'z')}) {
     EXPECT_EQ(read(kept), kept);
   }
+  EXPECT_EQ(read("\xEF\xBB\xBFz\xE9"), "z\xE9");
+  EXPECT_THAT(ReadTextFile(*directory->Write("cut", "\xFF\xFEz")),
+              support::StatusIs(absl::StatusCode::kFailedPrecondition,
+                                testing::HasSubstr("cut has the byte-order mark of UTF-16LE")));
   EXPECT_THAT(ReadTextFile(directory->path()),
               support::StatusIs(absl::StatusCode::kNotFound, testing::HasSubstr("Is a directory")));
+}
+
+TEST(TextFileTest, MarksAndCharactersMayArriveInPieces) {
+  using std::string_literals::operator""s;
+  // The second half of the last character is missing.
+  const std::string bytes = "\xFF\xFEz\0\x3D\xD8\0\xDE\x3D\xD8z\0"s;
+  std::size_t at = 0;
+  TextReader reader("it", [&] { return bytes.substr(at++, 1); });
+  EXPECT_EQ(reader.Next(), "z");
+  EXPECT_EQ(at, 4U);
+  EXPECT_EQ(reader.Next(), "\U0001F600");
+  EXPECT_OK(reader.status());
+  EXPECT_EQ(reader.Next(), "");
+  EXPECT_TRUE(absl::IsFailedPrecondition(reader.status()));
 }
 
 TEST(TextFileTest, APipeIsReadUpToTheLimit) {

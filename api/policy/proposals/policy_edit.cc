@@ -1,20 +1,16 @@
 #include "api/policy/proposals/policy_edit.h"
 
 #include <filesystem>
-#include <fstream>
 
 #include <absl/strings/str_format.h>
-#include <iconv.h>
 #include <re2/re2.h>
 #include <unistd.h>
 
 #include "api/common/durable_file.h"
-#include "api/common/text_file.h"
 #include "api/policy/directory.h"
 #include "api/policy/fields.h"
 #include "api/policy/load.h"
 #include "api/policy/messages.h"
-#include "engine/base/disk.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -115,28 +111,6 @@ absl::Status RefuseNewErrors(const policy::Policy& before, const policy::Policy&
   return absl::OkStatus();
 }
 
-// Returns `text` with the byte-order mark and the encoding of the file at `path`.
-absl::StatusOr<std::string> EncodedLike(const std::string& path, const std::string& text) {
-  std::string mark(kByteOrderMark.size(), '\0');
-  std::ifstream(path, std::ios::binary).read(mark.data(), std::ssize(mark));
-  std::string marked = std::string(kByteOrderMark) + text;
-  if (!mark.starts_with("\xFF\xFE") && !mark.starts_with("\xFE\xFF")) {
-    return mark == kByteOrderMark ? marked : text;
-  }
-  iconv_t converter = iconv_open(mark.starts_with('\xFF') ? "UTF-16LE" : "UTF-16BE", "UTF-8");
-  if (reinterpret_cast<std::intptr_t>(converter) == -1) {
-    return engine::DiskError("cannot write UTF-16 to " + path);
-  }
-  std::string bytes(2 * marked.size(), '\0');
-  char* in = marked.data();
-  char* out = bytes.data();
-  std::size_t in_left = marked.size();
-  std::size_t out_left = bytes.size();
-  iconv(converter, &in, &in_left, &out, &out_left);
-  iconv_close(converter);
-  return bytes.substr(0, bytes.size() - out_left);
-}
-
 }  // namespace
 
 absl::StatusOr<std::vector<FileChange>> PlanEdits(const std::string& directory,
@@ -175,10 +149,9 @@ absl::Status WriteChanges(const std::string& directory, const std::vector<FileCh
   for (const FileChange& change : changes) {
     std::error_code error;
     const fs::path path = fs::weakly_canonical(fs::path(directory) / change.path, error);
-    ASSIGN_OR_RETURN(const std::string bytes, EncodedLike(path, change.after));
     fs::create_directories(path.parent_path(), error);
     const std::string draft = absl::StrFormat("%s.%d.tmp", path.native(), getpid());
-    RETURN_IF_ERROR(ReplaceFile(path, draft, bytes, "cannot write " + change.path));
+    RETURN_IF_ERROR(ReplaceFile(path, draft, change.after, "cannot write " + change.path));
   }
   return absl::OkStatus();
 }

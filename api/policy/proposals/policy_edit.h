@@ -23,7 +23,7 @@ absl::StatusOr<std::vector<FileChange>> PlanEdits(const std::string& directory,
                                                   const std::vector<Edit>& edits,
                                                   NewErrors new_errors = NewErrors::kRefuse);
 
-// Replaces each file atomically. It keeps its encoding and mode, and a link to it stays a link.
+// Replaces each file atomically, in UTF-8. It keeps its mode, and a link to it stays a link.
 absl::Status WriteChanges(const std::string& directory, const std::vector<FileChange>& changes);
 
 }  // namespace api::proposals

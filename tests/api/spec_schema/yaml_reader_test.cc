@@ -66,9 +66,14 @@ TEST(YamlReaderTest, SloppyFilesKeepTheirMeaning) {
                   {"a:\n[1]\nb:\n'x'\nc:\n'd':\n\ty", "{<a>[<1>]<b><x><c><><d><y>};"},
                   {"a:\t'1'#c\n\t# caf\xE9\nb: \"it\\'s\"", "{<a><1><b><it's>};"},
                   {"{a:1, b:, c: [-,,x]}", "{<a:1><><b><><c>[<-><><x>]};"},
-                  {"\uFEFFa: 1\n\uFEFF%YAML 1.1\n---\nb: 2", "{<a><1>};{<b><2>};"},
-                  {std::string("[\0x\0]\0", 6), "[<x>];"},
-                  {std::string("\0\0\xFE\xFF\0\0\0x", 8), "<x>;"}});
+                  {"\uFEFFa: 1\n\uFEFF%YAML 1.1\n---\nb: 2", "{<a><1>};{<b><2>};"}});
+}
+
+TEST(YamlReaderTest, WideTextWithoutAMarkIsRefused) {
+  for (const std::string& text : {std::string("[\0]\0", 4), std::string("\0\0\0x", 4)}) {
+    EXPECT_FALSE(ReadYamlDocument(text).ok());
+    EXPECT_THAT(YamlHint(text), testing::HasSubstr("UTF-16 and UTF-32 need a byte-order mark"));
+  }
 }
 
 TEST(YamlReaderTest, AColonBeforeACommaOrABracketEndsOnlyAKey) {

@@ -102,6 +102,7 @@ TEST_P(AuditCopyTest, EveryExportedFormatVerifies) {
   Write("hec", splunk.Bodies());
   for (const char* command :
        {"cat ocsf", "cat hec", "head -4 all; tail -5 all", "iconv -f UTF-8 -t UTF-16 all",
+        "iconv -f UTF-8 -t UTF-32 all | gzip",
         "python3 -m json.tool --json-lines --sort-keys < hec",
         "halo journal export $STORE --stream audit --file rows > /dev/null; cat rows"}) {
     EXPECT_THAT(VerifyOutputOf(command), HasSubstr("0 audit verified: entries 1 to 6")) << command;

@@ -39,6 +39,8 @@ TEST_P(ImportToFilesTest, LinesComeInAnyUsualEncodingAndHaveALimit) {
   };
   EXPECT_EQ(read("x\r\n\n y\rz"), "x|y|z|");
   EXPECT_EQ(read(std::string("\xFF\xFEx\0\n\0y\0", 8)), "x|y|");
+  EXPECT_THAT(read(std::string("\xFF\xFEx\0\n\0y", 7)),
+              HasSubstr("line 2: the file has the byte-"));
   EXPECT_THAT(read("x\n" + std::string(17 << 20, 'y')), HasSubstr("line 2: the line is over"));
 }
 

@@ -66,14 +66,14 @@ TEST_P(ProposalsTest, InheritedAndGeneratedListsKeepTheirEntries) {
             "  users:\n    - bob@example.com\n    - alice@example.com\n");
 }
 
-TEST_P(ProposalsTest, AFileKeepsItsEncodingModeAndLink) {
+TEST_P(ProposalsTest, AFileBecomesUtf8AndKeepsItsModeAndLink) {
   forge->Run(R"(cd ../policy; (printf '\357\273\277'; sed 's/$/\r/' beta.yaml) > old
-      sed '/pilot/a\    - alice@example.com\r' old > new; ln -sf real beta.yaml)");
+      sed '/pilot/a\    - alice@example.com\r' old | tail -c +4 > new; ln -sf real beta.yaml)");
   for (const std::string encoding : {"UTF-8", "UTF-16LE", "UTF-16BE"}) {
     const std::string convert = "cd ../policy; iconv -f UTF-8 -t " + encoding;
     forge->Run(convert + " old > real; chmod 640 real");
     Must(WriteChanges(PathOf("policy"), Must(PlanEdits(PathOf("policy"), request.edits))));
-    EXPECT_EQ(forge->Run(convert + " new | cmp - real; stat -c %a real"), "640\n");
+    EXPECT_EQ(forge->Run("cd ../policy; cmp new real; stat -c %a real"), "640\n");
   }
 }
 

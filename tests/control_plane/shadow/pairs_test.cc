@@ -42,6 +42,8 @@ TEST_P(ShadowFileTest, KC27TheSealedExampleDecryptsOnlyWithItsKey) {
   const std::string decrypt = "halo-shadow decrypt-pairs -pair-key-file ";
   EXPECT_EQ(Shell(decrypt + "key -pair-key-file other rows"), "0 " + pair.row + "\n");
   EXPECT_EQ(Shell("iconv -t UTF-16 rows > wide; " + decrypt + "key wide"), "0 " + pair.row + "\n");
+  EXPECT_EQ(Shell(decrypt + "key < wide"), "0 " + pair.row + "\n");
+  EXPECT_THAT(Shell("head -c 99 wide | " + decrypt + "key"), HasSubstr("mark of UTF-16LE, but is"));
   EXPECT_THAT(Shell(decrypt + "other rows"), HasSubstr("1 error: line 1: no key"));
   EXPECT_THAT(Shell(decrypt + "key rows > /dev/full"), HasSubstr("1 error: cannot write"));
   Write("rows", sealed + "\r\n\r\n" + std::string(sealed).replace(7, 1, "f") + "\n" + sealed);
