@@ -40,12 +40,10 @@ absl::StatusOr<TransferAnswer> KeptConnection::Call(const char* method,
                                                     const Reader& reader) {
   RETURN_IF_ERROR(CheckNotPaused(request));
   if (curl_ == nullptr) {
-    Curl fresh = NewCurl();
-    if (fresh == nullptr) {
-      return absl::UnavailableError("libcurl cannot be used");
-    }
-    RETURN_IF_ERROR(TrustAuthorities(fresh.get(), request));
-    curl_ = std::move(fresh);
+    curl_ = NewCurl();
+  }
+  if (curl_ == nullptr) {
+    return absl::UnavailableError("libcurl cannot be used");
   }
   CURL* curl = curl_.get();
   // This drops the body of the last request.

@@ -64,10 +64,7 @@ void SetRules(CURL* curl, const TransferRequest& request) {
   if (host == "localhost" || host == "127.0.0.1" || host == "[::1]") {
     curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
   }
-  if (!request.ca_file.empty()) {
-    // The system's directory of certificates stays in use.
-    curl_easy_setopt(curl, CURLOPT_CAINFO, request.ca_file.c_str());
-  }
+  TrustAuthorities(curl, request);
 }
 
 void SetStop(CURL* curl, StopRule& rule) {
@@ -199,7 +196,6 @@ absl::StatusOr<TransferAnswer> TransferWith(const Curl& curl, const TransferRequ
     return absl::UnavailableError(request.url + ": " + engine::MessageOf(paused));
   }
   const HeaderList headers = PrepareCurl(curl.get(), request);
-  RETURN_IF_ERROR(TrustAuthorities(curl.get(), request));
   StopRule rule{curl.get(), stop};
   if (request.header_timeout > engine::Duration::zero()) {
     rule.header_deadline = engine::Deadline::After(request.header_timeout);

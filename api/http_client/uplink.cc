@@ -101,9 +101,6 @@ class Uplink::Channel {
 
   absl::Status Perform(const TransferRequest& request, AnswerBody* body = nullptr) {
     CURL* const curl = curl_.get();
-    if (headers_ == nullptr) {  // Only the first call on a channel reads the files.
-      RETURN_IF_ERROR(TrustAuthorities(curl, request));
-    }
     headers_ = PrepareCurl(curl, request);
     curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, DiscardBytes);
     if (body != nullptr) {
