@@ -1,172 +1,110 @@
 #include "api/main/entities.h"
 
-#include <map>
+#include <algorithm>
 #include <string>
 #include <string_view>
 
 #include <absl/strings/str_format.h>
 
-#include "api/http/request.h"
 #include "api/main/yaml_reader.h"
-#include "api/spec_schema/kind_definition.h"
+#include "api/spec_schema/kind_fields.h"
 #include "engine/base/status_macros.h"
 
 namespace api {
 namespace {
 
-using projections::ConditionRule;
-using projections::EntityDescriptor;
-using projections::ReferenceDescriptor;
-
-absl::Status UnknownKey(const YamlValue& node, std::string_view where, std::string_view key) {
-  return AtLine(node, absl::StrFormat("unknown key %s.%s", where, key));
-}
-
-absl::StatusOr<projections::OnParentDelete> PolicyOf(const YamlValue& node) {
-  ASSIGN_OR_RETURN(const std::string text, YamlText(node));
-  if (EqualsIgnoreCase(text, "restrict")) {
-    return projections::OnParentDelete::kRestrict;
+// YamlFields lets ReadKindFields read a mapping of the configuration file, whose values may have
+// any of YAML's spellings. A missing member has its zero value. The first fault goes into `fault`.
+class YamlFields {
+ public:
+  YamlFields(const YamlValue* map, std::string path, absl::Status& fault)
+      : path_(std::move(path)), fault_(&fault) {
+    members_ = Read(map, YamlMembers);
   }
-  if (EqualsIgnoreCase(text, "cascade")) {
-    return projections::OnParentDelete::kCascade;
-  }
-  return AtLine(node, "on_parent_delete must be restrict or cascade");
-}
 
-absl::StatusOr<ReferenceDescriptor> ReferenceOf(const YamlValue& node) {
-  ReferenceDescriptor reference;
-  const std::map<std::string_view, std::string*> texts = {{"ref_type", &reference.ref_type},
-                                                          {"target_kind", &reference.target_kind}};
-  const std::map<std::string_view, int*> numbers = {{"min", &reference.min},
-                                                    {"max", &reference.max}};
-  ASSIGN_OR_RETURN(const auto members, YamlMembers(node));
-  for (const auto& [key, value] : members) {
-    if (const auto text = texts.find(key); text != texts.end()) {
-      ASSIGN_OR_RETURN(*text->second, YamlText(value));
-    } else if (const auto number = numbers.find(key); number != numbers.end()) {
-      ASSIGN_OR_RETURN(*number->second, YamlNumber(value));
-    } else {
-      return UnknownKey(value, "entities[].references[]", key);
+  // The fault has the line of the member that was read last.
+  void Fail(const std::string& fault) const { fault_->Update(AtLine(last_, fault)); }
+  void RefuseUnknown(std::initializer_list<std::string_view> known) const {
+    for (const auto& [key, value] : members_) {
+      if (std::ranges::find(known, key) == known.end()) {
+        fault_->Update(AtLine(value, absl::StrFormat("unknown key %s.%s", path_, key)));
+      }
     }
   }
-  return reference;
-}
 
-// `{expression: "..."}`
-absl::StatusOr<std::string> ExpressionOf(const YamlValue& node, std::string_view where) {
-  std::string expression;
-  ASSIGN_OR_RETURN(const auto members, YamlMembers(node));
-  for (const auto& [key, value] : members) {
-    if (key != "expression") {
-      return UnknownKey(value, where, key);
+  bool Has(std::string_view name) const { return Find(name) != nullptr; }
+  std::string Text(std::string_view name) const { return Read(Find(name), YamlText); }
+  int Integer(std::string_view name) const { return Read(Find(name), YamlNumber); }
+  bool Bool(std::string_view name) const {
+    return Read(Find(name), [name](const YamlValue& node) { return YamlBool(node, name); });
+  }
+  std::vector<std::string> Texts(std::string_view name) const {
+    std::vector<std::string> texts;
+    for (const YamlValue& item : Items(name)) {
+      texts.push_back(Read(&item, YamlText));
     }
-    ASSIGN_OR_RETURN(expression, YamlText(value));
+    return texts;
   }
-  return expression;
-}
-
-absl::Status ReadOutput(const YamlValue& node, ConditionRule& rule) {
-  const std::map<std::string_view, std::string*> outputs = {{"status", &rule.status_expression},
-                                                            {"reason", &rule.reason_expression},
-                                                            {"message", &rule.message_expression}};
-  ASSIGN_OR_RETURN(const auto members, YamlMembers(node));
-  for (const auto& [key, value] : members) {
-    const auto output = outputs.find(key);
-    if (output == outputs.end()) {
-      return UnknownKey(value, "entities[].conditions[].output", key);
+  YamlFields Object(std::string_view name) const {
+    return {Find(name), absl::StrFormat("%s.%s", path_, name), *fault_};
+  }
+  std::vector<YamlFields> Objects(std::string_view name) const {
+    std::vector<YamlFields> objects;
+    for (const YamlValue& item : Items(name)) {
+      objects.emplace_back(&item, absl::StrFormat("%s.%s[]", path_, name), *fault_);
     }
-    ASSIGN_OR_RETURN(*output->second, ExpressionOf(value, "entities[].conditions[].output[]"));
+    return objects;
   }
-  return absl::OkStatus();
-}
 
-absl::StatusOr<ConditionRule> ConditionOf(const YamlValue& node) {
-  ConditionRule rule;
-  ASSIGN_OR_RETURN(const auto members, YamlMembers(node));
-  for (const auto& [key, value] : members) {
-    if (key == "type") {
-      ASSIGN_OR_RETURN(rule.type, YamlText(value));
-    } else if (key == "when") {
-      ASSIGN_OR_RETURN(rule.when_expression, ExpressionOf(value, "entities[].conditions[].when"));
-    } else if (key == "output") {
-      RETURN_IF_ERROR(ReadOutput(value, rule));
-    } else {
-      return UnknownKey(value, "entities[].conditions[]", key);
+ private:
+  using Member = std::pair<std::string, YamlValue>;
+
+  const YamlValue* Find(std::string_view name) const {
+    const auto member = std::ranges::find(members_, name, &Member::first);
+    if (member == members_.end()) {
+      return nullptr;
     }
+    last_ = member->second;
+    return &member->second;
   }
-  return rule;
-}
 
-// A list of what `read` makes of its items; null is an empty one.
-template <typename Item, typename Read>
-absl::Status ReadList(const YamlValue& node, std::string_view key, const Read& read,
-                      std::vector<Item>& items) {
-  if (node.is_null()) {
-    return absl::OkStatus();
-  }
-  if (!node.is_list()) {
-    return AtLine(node, absl::StrFormat("%s must be a list", key));
-  }
-  for (const YamlValue& item : node.children()) {
-    ASSIGN_OR_RETURN(items.emplace_back(), read(item));
-  }
-  return absl::OkStatus();
-}
-
-// One member of a descriptor.
-absl::Status ReadMember(const std::string& key, const YamlValue& node,
-                        EntityDescriptor& descriptor) {
-  const std::map<std::string_view, std::string*> texts = {
-      {"kind", &descriptor.kind},
-      {"plural", &descriptor.plural},
-      {"parent_kind", &descriptor.parent_kind},
-      {"spec_schema_name", &descriptor.spec_schema_name}};
-  const std::map<std::string_view, int*> numbers = {{"name_min_len", &descriptor.name_min_len},
-                                                    {"name_max_len", &descriptor.name_max_len}};
-  if (const auto text = texts.find(key); text != texts.end()) {
-    ASSIGN_OR_RETURN(*text->second, YamlText(node));
-  } else if (const auto number = numbers.find(key); number != numbers.end()) {
-    ASSIGN_OR_RETURN(*number->second, YamlNumber(node));
-  } else if (key == "on_parent_delete") {
-    ASSIGN_OR_RETURN(descriptor.on_parent_delete, PolicyOf(node));
-  } else if (key == "required_adapters") {
-    RETURN_IF_ERROR(ReadList(node, key, YamlText, descriptor.required_adapters));
-  } else if (key == "verified_reports") {
-    ASSIGN_OR_RETURN(descriptor.verified_reports, YamlBool(node, key));
-  } else if (key == "deletion_delay") {
-    ASSIGN_OR_RETURN(const std::string text, YamlText(node));
-    const auto delay = ParseDeletionDelay(text);
-    if (!delay.ok()) {
-      return AtLine(node, std::string(delay.status().message()));
+  template <class Reader>
+  auto Read(const YamlValue* node, const Reader& read) const ->
+      typename decltype(read(*node))::value_type {
+    if (node == nullptr) {
+      return {};
     }
-    descriptor.deletion_delay = *delay;
-  } else if (key == "schema_rules") {
-    ASSIGN_OR_RETURN(descriptor.schema_rules, YamlBool(node, key));
-  } else if (key == "require_spec_schema") {
-    ASSIGN_OR_RETURN(descriptor.require_spec_schema, YamlBool(node, key));
-  } else if (key == "references") {
-    RETURN_IF_ERROR(ReadList(node, key, ReferenceOf, descriptor.references));
-  } else if (key == "conditions") {
-    RETURN_IF_ERROR(ReadList(node, key, ConditionOf, descriptor.conditions));
-  } else {
-    return UnknownKey(node, "entities[]", key);
+    const auto value = read(*node);
+    fault_->Update(value.status());
+    return value.value_or(typename decltype(value)::value_type());
   }
-  return absl::OkStatus();
-}
+
+  // Null is an empty list.
+  std::span<const YamlValue> Items(std::string_view name) const {
+    const YamlValue* list = Find(name);
+    if (list != nullptr && !list->is_null() && !list->is_list()) {
+      Fail(absl::StrFormat("%s must be a list", name));
+    }
+    return list == nullptr ? std::span<const YamlValue>() : list->children();
+  }
+
+  std::string path_;
+  absl::Status* fault_;
+  std::vector<Member> members_;
+  mutable YamlValue last_;
+};
 
 }  // namespace
 
-absl::StatusOr<std::vector<EntityDescriptor>> ReadEntities(const YamlValue& node) {
+absl::StatusOr<std::vector<projections::EntityDescriptor>> ReadEntities(const YamlValue& node) {
   if (!node.is_list()) {
     return AtLine(node, "entities must be a list");
   }
-  std::vector<EntityDescriptor> entities;
+  std::vector<projections::EntityDescriptor> entities;
   for (const YamlValue& item : node.children()) {
-    ASSIGN_OR_RETURN(const auto members, YamlMembers(item));
-    EntityDescriptor& descriptor = entities.emplace_back();
-    for (const auto& [key, value] : members) {
-      RETURN_IF_ERROR(ReadMember(key, value, descriptor));
-    }
+    absl::Status fault;
+    entities.push_back(ReadKindFields(YamlFields(&item, "entities[]", fault)));
+    RETURN_IF_ERROR(fault);
   }
   return entities;
 }

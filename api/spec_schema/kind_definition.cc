@@ -2,67 +2,12 @@
 
 #include "api/common/amounts.h"
 #include "api/common/json_fields.h"
+#include "api/spec_schema/kind_fields.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/text.h"
 
 namespace api {
 namespace {
-
-int ReadKindBound(const JsonFields& fields, const std::string& name) {
-  const std::int64_t number = fields.Integer(name);
-  if (!std::in_range<int>(number)) {
-    fields.Fail(name + " is out of range");
-  }
-  return static_cast<int>(number);
-}
-
-projections::ConditionRule ReadKindCondition(const JsonFields& fields) {
-  const auto expression = [](const JsonFields& holder) {
-    holder.RefuseUnknown({"expression"});
-    return holder.Text("expression");
-  };
-  fields.RefuseUnknown({"type", "when", "output"});
-  const JsonFields output = fields.Object("output");
-  output.RefuseUnknown({"status", "reason", "message"});
-  return {fields.Text("type"), expression(fields.Object("when")),
-          expression(output.Object("status")), expression(output.Object("reason")),
-          expression(output.Object("message"))};
-}
-
-projections::EntityDescriptor ReadKindDescriptor(const JsonFields& fields) {
-  projections::EntityDescriptor kind;
-  kind.kind = fields.RequiredText("kind");
-  kind.plural = fields.RequiredText("plural");
-  kind.parent_kind = fields.Text("parent_kind");
-  if (const std::string policy = engine::LowerCase(fields.Text("on_parent_delete"));
-      policy == "cascade" || policy == "restrict") {
-    kind.on_parent_delete = policy == "cascade" ? projections::OnParentDelete::kCascade
-                                                : projections::OnParentDelete::kRestrict;
-  } else if (!policy.empty()) {
-    fields.Fail("on_parent_delete must be restrict or cascade");
-  }
-  kind.spec_schema_name = fields.Text("spec_schema_name");
-  kind.required_adapters = fields.Texts("required_adapters");
-  for (const JsonFields& reference : fields.Objects("references")) {
-    reference.RefuseUnknown({"ref_type", "target_kind", "min", "max"});
-    kind.references.push_back({reference.Text("ref_type"), reference.Text("target_kind"),
-                               ReadKindBound(reference, "min"), ReadKindBound(reference, "max")});
-  }
-  for (const JsonFields& condition : fields.Objects("conditions")) {
-    kind.conditions.push_back(ReadKindCondition(condition));
-  }
-  kind.name_min_len = ReadKindBound(fields, "name_min_len");
-  kind.name_max_len = ReadKindBound(fields, "name_max_len");
-  kind.verified_reports = fields.Bool("verified_reports");
-  kind.schema_rules = !fields.Has("schema_rules") || fields.Bool("schema_rules");
-  const auto delay = ParseDeletionDelay(fields.Text("deletion_delay"));
-  if (!delay.ok()) {
-    fields.Fail(std::string(delay.status().message()));
-  }
-  kind.deletion_delay = delay.value_or(std::chrono::seconds());
-  return kind;
-}
 
 std::string DeletionDelayText(std::chrono::seconds delay) {
   for (const auto& [seconds, unit] : {std::pair(86'400, 'd'), {3600, 'h'}, {60, 'm'}, {1, 's'}}) {
@@ -110,14 +55,15 @@ absl::StatusOr<std::chrono::seconds> ParseDeletionDelay(std::string_view text) {
 absl::StatusOr<KindDefinition> KindDefinition::Parse(std::string_view text) {
   const JsonFields fields(text);
   // A response has `status`, and a client may send it back.
-  fields.RefuseUnknown({"kind", "plural", "parent_kind", "on_parent_delete", "spec_schema_name",
-                        "require_spec_schema", "required_adapters", "references", "conditions",
-                        "name_min_len", "name_max_len", "verified_reports", "schema_rules",
-                        "deletion_delay", "schema", "status"});
-  KindDefinition definition{ReadKindDescriptor(fields), nullptr};
+  KindDefinition definition{ReadKindFields(fields, "schema", "status"), nullptr};
+  projections::EntityDescriptor& kind = definition.descriptor;
+  kind.kind = fields.RequiredText("kind");
+  kind.plural = fields.RequiredText("plural");
+  kind.schema_rules = kind.schema_rules.value_or(true);
   const JsonValue* schema = fields.Member("schema", boost::json::kind::object);
+  // Only a kind of the configuration file can require a schema of the server's OpenAPI file.
   const bool names_schema =
-      fields.Bool("require_spec_schema") || !definition.descriptor.spec_schema_name.empty();
+      std::exchange(kind.require_spec_schema, false) || !kind.spec_schema_name.empty();
   if (GUARD_AGAINST("kinds.own-schema", names_schema && schema == nullptr)) {
     fields.Fail("a kind in the journal cannot use the server's OpenAPI file; give it `schema`");
   }
@@ -125,8 +71,7 @@ absl::StatusOr<KindDefinition> KindDefinition::Parse(std::string_view text) {
     return absl::InvalidArgumentError(fields.fault());
   }
   if (schema != nullptr) {
-    ASSIGN_OR_RETURN(definition.schema,
-                     SpecSchema::Compile(*schema, definition.descriptor.schema_rules == true));
+    ASSIGN_OR_RETURN(definition.schema, SpecSchema::Compile(*schema, kind.schema_rules == true));
   }
   return definition;
 }
