@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <charconv>
+#include <sstream>
 
+#include <CLI/CLI.hpp>
 #include <absl/strings/str_format.h>
 
 #include "api/common/version.h"
@@ -16,7 +18,7 @@ namespace api::shadow {
 namespace {
 
 struct ShadowCommand {
-  std::string_view name;
+  const char* name;
   Config::Command bit;
   const char* summary;
   const char* footer;
@@ -39,7 +41,6 @@ struct ShadowFlag {
   std::string help;
   Flag::Setter set;
   unsigned commands = Config::kServe;
-  bool is_given = false;
 };
 
 Flag::Setter DollarsTo(double& out, bool allows_zero) {
@@ -100,75 +101,68 @@ std::vector<ShadowFlag> ShadowFlags(Config& config, const Variables& variables) 
   };
 }
 
-// tools/from_help.py makes the manual page from this layout. `command` is null for the program.
-std::string ShadowHelp(const ShadowCommand* command, const std::vector<ShadowFlag>& flags) {
-  std::string text =
-      command == nullptr
-          ? "Halo: replay mirrored model requests to a control and a candidate\n"
-            "Usage: halo-shadow [SUBCOMMAND] [OPTIONS]"
-          : absl::StrFormat("%s\nUsage: halo-shadow %s [OPTIONS]%s", command->summary,
-                            command->name, command->bit == Config::kDecryptPairs ? " [FILE]" : "");
-  const auto add = [&text](std::string_view name, std::string_view help) {
-    absl::StrAppendFormat(&text, "  %-28s%s\n", name, help);
-  };
-  text += "\n\nOptions:\n";
-  add("-h,--help", "print this help");
-  add("--version", "print the version");
+void DeclareShadowCommand(CLI::App& app, const ShadowCommand& command,
+                          const std::vector<ShadowFlag>& flags) {
+  app.footer(std::string("Flags take one dash or two.\n") + command.footer);
+  app.set_version_flag("--version", absl::StrFormat("halo-shadow %s (commit %s, %s)", kVersion,
+                                                    kCommit, kBuildTime));
   for (const ShadowFlag& flag : flags) {
-    add("--" + flag.name + " " + flag.value,
-        flag.help + (flag.variable.empty() ? "" : " [HALO_SHADOW_" + flag.variable + "]"));
-  }
-  if (command == nullptr) {
-    text += "\nSubcommands:\n";
-    for (const ShadowCommand& each : kShadowCommands) {
-      add(each.name, each.summary);
-    }
-  }
-  return text + "\nFlags take one dash or two.\n" +
-         (command == nullptr ? kShadowCommands : command)->footer;
-}
-
-absl::Status SetFlag(ShadowFlag& flag, const std::string& source, const std::string& value) {
-  flag.is_given = true;
-  const absl::Status status = flag.set(value);
-  return absl::IsInvalidArgument(status)
-             ? absl::InvalidArgumentError(source + " " + engine::MessageOf(status))
-             : status;
-}
-
-absl::Status ReadWords(std::span<const std::string> args, const ShadowCommand* command,
-                       std::vector<ShadowFlag>& flags, Config& config) {
-  bool takes_file = config.command == Config::kDecryptPairs;
-  bool takes_flags = true;
-  for (std::size_t i = 0; i < args.size() && config.message.empty(); ++i) {
-    const std::string& word = args[i];
-    if (!takes_flags || word.size() < 2 || word[0] != '-') {
-      if (!std::exchange(takes_file, false)) {
-        return absl::InvalidArgumentError("unexpected argument " + word + "; see --help");
-      }
-      config.input = word;
+    if ((flag.commands & command.bit) == 0) {
       continue;
     }
-    const std::string typed = word.substr(0, word.find('='));
-    const std::string name = typed.substr(word[1] == '-' ? 2 : 1);
-    const auto flag = std::ranges::find(flags, name, &ShadowFlag::name);
-    if (word == "--") {
-      takes_flags = false;
-    } else if (name == "h" || name == "help") {
-      config.message = ShadowHelp(command, flags);
-    } else if (name == "version") {
-      config.message =
-          absl::StrFormat("halo-shadow %s (commit %s, %s)", kVersion, kCommit, kBuildTime);
-    } else if (flag == flags.end()) {
-      return absl::InvalidArgumentError("unknown flag " + typed + "; see --help");
-    } else if (typed != word) {
-      RETURN_IF_ERROR(SetFlag(*flag, typed, word.substr(typed.size() + 1)));
-    } else if (flag->value.empty()) {
-      RETURN_IF_ERROR(SetFlag(*flag, typed, "true"));
-    } else if (++i < args.size()) {
-      RETURN_IF_ERROR(SetFlag(*flag, typed, args[i]));
+    const std::string help =
+        flag.help + (flag.variable.empty() ? "" : " [HALO_SHADOW_" + flag.variable + "]");
+    if (flag.value.empty()) {
+      app.add_flag("--" + flag.name, help);
     } else {
-      return absl::InvalidArgumentError(typed + " needs a value");
+      app.add_option("--" + flag.name, help)->type_name(flag.value)->take_all();
+    }
+  }
+}
+
+// Returns the words as CLI11 needs them: in reverse, with two dashes before each flag, and with an
+// empty value as a word of its own.
+std::vector<std::string> ShadowWordsToParse(std::span<const std::string> args,
+                                            const std::vector<ShadowFlag>& flags) {
+  std::vector<std::string> words;
+  bool is_value = false;
+  bool has_flags = true;
+  for (const std::string& word : args) {
+    if (std::exchange(is_value, false) || !has_flags || word.size() <= 2 || word[0] != '-') {
+      has_flags = has_flags && word != "--";
+      words.push_back(word);
+      continue;
+    }
+    const std::string name = word.substr(word[1] == '-' ? 2 : 1);
+    const auto flag = std::ranges::find(flags, name, &ShadowFlag::name);
+    is_value = flag != flags.end() && !flag->value.empty();
+    words.push_back("--" + name);
+    if (name.find('=') == name.size() - 1) {
+      words.emplace_back();
+    }
+  }
+  std::ranges::reverse(words);
+  return words;
+}
+
+absl::Status ParseShadowWords(CLI::App& app, std::vector<std::string> words, Config& config) {
+  try {
+    app.parse(words);
+  } catch (const CLI::Success& success) {
+    std::ostringstream text;
+    app.exit(success, text);
+    config.message = engine::Trim(text.view(), "\n");
+    return absl::OkStatus();
+  } catch (const CLI::ParseError& error) {
+    return absl::InvalidArgumentError(std::string(error.what()) + "; see --help");
+  }
+  // CLI11's own message would show the value of an unknown flag, which may be a secret.
+  for (const std::string& word : app.remaining(/*recurse=*/true)) {
+    if (word != "--") {
+      const std::string name = word.substr(0, word.find('='));
+      return absl::InvalidArgumentError(absl::StrFormat(
+          "%s; see --help",
+          name.starts_with('-') ? "unknown flag " + name : "unexpected argument `" + name + "`"));
     }
   }
   return absl::OkStatus();
@@ -177,6 +171,24 @@ absl::Status ReadWords(std::span<const std::string> args, const ShadowCommand* c
 std::string ShadowVariable(const Variables& variables, const std::string& name) {
   const char* value = name.empty() ? nullptr : variables(("HALO_SHADOW_" + name).c_str());
   return std::string(engine::Trim(value == nullptr ? "" : value, " \t\r\n"));
+}
+
+// A variable counts only if its flag is not given.
+absl::Status SetShadowFlag(const ShadowFlag& flag, std::vector<std::string> values,
+                           const Variables& variables) {
+  std::string source = "--" + flag.name;
+  if (std::string value = ShadowVariable(variables, flag.variable);
+      values.empty() && !value.empty()) {
+    source = "HALO_SHADOW_" + flag.variable;
+    values.push_back(std::move(value));
+  }
+  for (const std::string& value : values) {
+    const absl::Status status = flag.set(value);
+    RETURN_IF_ERROR(absl::IsInvalidArgument(status)
+                        ? absl::InvalidArgumentError(source + " " + engine::MessageOf(status))
+                        : status);
+  }
+  return absl::OkStatus();
 }
 
 absl::Status CheckServe(const Config& config, const Variables& variables) {
@@ -204,24 +216,32 @@ absl::Status CheckServe(const Config& config, const Variables& variables) {
 
 absl::StatusOr<Config> ReadConfig(std::span<const std::string> args, const Variables& variables) {
   Config config;
-  const ShadowCommand* command = nullptr;
+  const std::vector<ShadowFlag> flags = ShadowFlags(config, variables);
+  CLI::App app("Halo: replay mirrored model requests to a control and a candidate", "halo-shadow");
+  app.allow_extras()->require_subcommand(0, 1);
+  DeclareShadowCommand(app, kShadowCommands[0], flags);
+  const CLI::App* chosen = &app;
   for (const ShadowCommand& each : kShadowCommands) {
+    CLI::App* command = app.add_subcommand(each.name, each.summary);
+    DeclareShadowCommand(*command, each, flags);
+    if (each.bit == Config::kDecryptPairs) {
+      command->add_option("FILE", config.input, "the pairs (standard input)")->type_name("");
+    }
     if (!args.empty() && args.front() == each.name) {
-      command = &each;
+      chosen = command;
       config.command = each.bit;
     }
   }
-  std::vector<ShadowFlag> flags = ShadowFlags(config, variables);
-  std::erase_if(flags,
-                [&](const ShadowFlag& flag) { return (flag.commands & config.command) == 0; });
-  RETURN_IF_ERROR(ReadWords(args.subspan(command == nullptr ? 0 : 1), command, flags, config));
+  RETURN_IF_ERROR(ParseShadowWords(app, ShadowWordsToParse(args, flags), config));
   if (!config.message.empty()) {
     return config;
   }
-  for (ShadowFlag& flag : flags) {
-    const std::string value = ShadowVariable(variables, flag.variable);
-    if (!flag.is_given && !value.empty()) {
-      RETURN_IF_ERROR(SetFlag(flag, "HALO_SHADOW_" + flag.variable, value));
+  if (chosen == &app && !app.get_subcommands().empty()) {
+    return absl::InvalidArgumentError("the command must come before the flags");
+  }
+  for (const ShadowFlag& flag : flags) {
+    if (const CLI::Option* option = chosen->get_option_no_throw("--" + flag.name)) {
+      RETURN_IF_ERROR(SetShadowFlag(flag, option->results(), variables));
     }
   }
   if (config.command == Config::kServe) {

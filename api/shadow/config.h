@@ -1,5 +1,4 @@
-// The command line and the variables of halo-shadow. A flag takes one dash or two, which is why
-// CLI11 does not parse it.
+// The command line and the variables of halo-shadow. A flag takes one dash or two.
 
 #pragma once
 
