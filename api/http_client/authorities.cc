@@ -1,17 +1,14 @@
-// libcurl ignores SSL_CERT_FILE and SSL_CERT_DIR, and takes only one file of authorities. So each
-// source is added to OpenSSL's store when a connection begins.
+// libcurl ignores SSL_CERT_FILE and SSL_CERT_DIR, and takes only one file of authorities. So
+// OpenSSL loads the others into its store when a connection begins.
 
 #include "api/http_client/authorities.h"
 
 #include <filesystem>
-#include <memory>
 #include <set>
 #include <sstream>
 
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/ssl.h>
-#include <re2/re2.h>
 
 #include "api/common/text_file.h"
 #include "api/http_client/curl_rules.h"
@@ -46,28 +43,12 @@ void WarnOfAuthorities(const std::string& source, const absl::Status& fault) {
   }
 }
 
-// OpenSSL's loader of whole files would drop all certificates for one that is damaged, or for files
-// that were joined without a line break. So it gets one certificate at a time.
 absl::Status AddAuthorityFile(const std::string& path, X509_STORE* store) {
-  static const auto* const block = new RE2(
-      R"((-----BEGIN [\w ]*CERTIFICATE-----[^-]*[^-\s])\s*(-----END [\w ]*CERTIFICATE-----))");
-  ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path, kMaxAuthorityFileBytes));
-  re2::StringPiece rest(text);
-  bool has_one = false;
-  for (std::string pem, end; RE2::FindAndConsume(&rest, *block, &pem, &end);) {
-    pem += "\n" + end;
-    const std::unique_ptr<BIO, decltype(&BIO_free)> input(
-        BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size())), BIO_free);
-    const std::unique_ptr<X509, decltype(&X509_free)> certificate(
-        PEM_read_bio_X509_AUX(input.get(), nullptr, nullptr, nullptr), X509_free);
-    if (certificate != nullptr && X509_STORE_add_cert(store, certificate.get()) == 1) {
-      has_one = true;
-    } else {
-      ERR_clear_error();
-      WarnOfAuthorities(path, absl::DataLossError(path + " has a damaged certificate"));
-    }
-  }
-  return has_one ? absl::OkStatus() : absl::NotFoundError(path + " has no certificate in PEM");
+  RETURN_IF_ERROR(CheckFileSize(path, kMaxAuthorityFileBytes));
+  const bool is_loaded = X509_STORE_load_file(store, path.c_str()) == 1;
+  ERR_clear_error();
+  return is_loaded ? absl::OkStatus()
+                   : absl::NotFoundError(path + " is missing, unreadable or no valid PEM file");
 }
 
 // OpenSSL's own search of a folder would find only the files with hashed names. The system's folder
@@ -90,8 +71,8 @@ std::set<std::string> FilesOfAuthorityFolders(const std::string& list) {
   return files;
 }
 
-// The variables may be meant for another program, so only a fault in `ca_file` stops the call.
-CURLcode AddAuthorities(CURL* curl, void* context, void* ca_file) {
+// The variables may be meant for another program, so a fault in them stops no call.
+CURLcode AddAuthorities(CURL* curl, void* context, void* /*unused*/) {
   X509_STORE* const store = SSL_CTX_get_cert_store(static_cast<SSL_CTX*>(context));
   const auto& [file, folders] = ProcessAuthorities();
   std::set<std::string> files = FilesOfAuthorityFolders(folders);
@@ -104,10 +85,7 @@ CURLcode AddAuthorities(CURL* curl, void* context, void* ca_file) {
   if (!file.empty() && !files.contains(file)) {
     WarnOfAuthorities("SSL_CERT_FILE", AddAuthorityFile(file, store));
   }
-  const std::string path = static_cast<const char*>(ca_file);
-  const absl::Status added = path.empty() ? absl::OkStatus() : AddAuthorityFile(path, store);
-  WarnOfAuthorities("the CA file", added);
-  return added.ok() ? CURLE_OK : CURLE_SSL_CACERT_BADFILE;
+  return CURLE_OK;
 }
 
 }  // namespace
@@ -121,13 +99,21 @@ void TrustAuthoritiesOf(const std::function<const char*(const char*)>& variable)
 }
 
 void TrustAuthorities(CURL* curl, const TransferRequest& request) {
+  // The system's folder of certificates stays in use.
+  if (!request.ca_file.empty()) {
+    curl_easy_setopt(curl, CURLOPT_CAINFO, request.ca_file.c_str());
+  }
+  if (const auto& [file, folders] = ProcessAuthorities(); file.empty() && folders.empty()) {
+    return;
+  }
   // libcurl would fail on a machine without the system's file, or replace the store by a cached
   // one.
-  curl_easy_setopt(curl, CURLOPT_CAINFO, nullptr);
+  if (request.ca_file.empty()) {
+    curl_easy_setopt(curl, CURLOPT_CAINFO, nullptr);
+  }
   curl_easy_setopt(curl, CURLOPT_PROXY_CAINFO, nullptr);
   curl_easy_setopt(curl, CURLOPT_CA_CACHE_TIMEOUT, 0L);
   curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, AddAuthorities);
-  curl_easy_setopt(curl, CURLOPT_SSL_CTX_DATA, request.ca_file.c_str());
 }
 
 std::string CurlErrorText(CURLcode code) {

@@ -23,10 +23,10 @@ void KeepAnswer(CURL* curl, AnswerBody& body);
 
 // Returns null if libcurl cannot be used.
 Curl NewCurl();
-// Applies the request and the rules of transfer.h. It and the result must outlive the transfer.
+// Applies the request and the rules of transfer.h. The result must outlive the transfer.
 HeaderList PrepareCurl(CURL* curl, const TransferRequest& request);
 // Makes `curl` trust the authorities of SSL_CERT_FILE and SSL_CERT_DIR, beside the system's and the
-// request's. Each new connection reads them, so `request` must outlive the transfer.
+// request's. Each new connection reads them.
 void TrustAuthorities(CURL* curl, const TransferRequest& request);
 // Returns a header of the last answer, or an empty text.
 std::string AnswerHeader(CURL* curl, const char* name);
