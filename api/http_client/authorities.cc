@@ -78,9 +78,15 @@ CURLcode AddAuthorities(CURL* curl, void* context, void* /*unused*/) {
   std::set<std::string> files = FilesOfAuthorityFolders(folders);
   const char* system_file = nullptr;
   curl_easy_getinfo(curl, CURLINFO_CAINFO, &system_file);
-  files.insert(system_file == nullptr ? "" : system_file);
+  if (system_file != nullptr && !files.contains(system_file)) {
+    AddAuthorityFile(system_file, store).IgnoreError();
+  }
   for (const std::string& each : files) {
-    AddAuthorityFile(each, store).IgnoreError();  // Folders also hold other files.
+    const absl::Status added = AddAuthorityFile(each, store);
+    // Folders also hold other files.
+    if (each.ends_with(".pem") || each.ends_with(".crt")) {
+      WarnOfAuthorities("SSL_CERT_DIR", added);
+    }
   }
   if (!file.empty() && !files.contains(file)) {
     WarnOfAuthorities("SSL_CERT_FILE", AddAuthorityFile(file, store));

@@ -65,6 +65,8 @@ TEST_P(PrivateAuthorityTest, AFileThatCannotBeUsedIsNamed) {
     EXPECT_THAT(ListWith(file, ""), testing::AllOf(HasSubstr("SSL_CERT_FILE"),
                                                    HasSubstr(file + " is missing, unreadable or")));
   }
+  Shell(PathOf(""), "mkdir broken; cp damaged.pem broken");
+  EXPECT_THAT(ListWith("", "broken"), HasSubstr("broken/damaged.pem is missing, unreadable or"));
   EXPECT_THAT(ListWith("", "absent"), HasSubstr("absent has no readable file"));
 }
 
