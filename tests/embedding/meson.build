@@ -30,9 +30,10 @@ endif
 
 # `subproject` compiles the whole engine again, so it belongs to the slow suite.
 foreach name, part : {
-  'embedding': {'suite': 'e2e',
+  'embedding': {'suite': 'e2e', 'depends': [halo_engine_lib, halo, halo_server],
                 'sources': files('cmake_test.cc', 'embedding_test.cc', 'private_symbols_test.cc')},
-  'subproject': {'suite': 'deploy', 'sources': files('subproject_test.cc')},
+  'subproject': {'suite': 'deploy', 'depends': halo_engine_lib,
+                 'sources': files('subproject_test.cc')},
 }
   program = executable(name + '_test', part['sources'],
     override_options: unoptimised,
@@ -40,7 +41,7 @@ foreach name, part : {
                '-DHALO_BUILD_ROOT="' + meson.project_build_root() + '"'],
     dependencies: [postgres_support_dep])
   test(name, program, protocol: 'gtest', suite: part['suite'], is_parallel: false, timeout: 300,
-    depends: halo_engine_lib)
+    depends: part['depends'])
 endforeach
 
 test('orders_page', python,

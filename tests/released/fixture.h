@@ -63,7 +63,7 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
                                                           {"imported", "postgres"}};
     original_ = originals.contains(source) ? originals.at(source) : source;
     answers_ = source == "large_group" ? api::JsonObject() : expected_.at(original_);
-    if (source.ends_with("_files") || source.ends_with("_postgres")) {
+    if (IsFurther(source)) {
       further_ = source.substr(0, source.rfind('_'));
     }
     if (source.ends_with("postgres") || source == "imported") {

@@ -61,6 +61,22 @@ std::vector<std::string> ReleasesWith(const std::string& member) {
   return names;
 }
 
+std::vector<std::tuple<std::string, std::string>> RecordedStores() {
+  std::vector<std::tuple<std::string, std::string>> stores;
+  for (const std::string& release : Releases()) {
+    for (const auto& member : ExpectedOf(release).as_object()) {
+      if (const std::string name = member.key(); name.ends_with("_digests")) {
+        stores.emplace_back(release, name.substr(0, name.rfind('_')));
+      }
+    }
+  }
+  return stores;
+}
+
+bool IsFurther(const std::string& store) {
+  return store.ends_with("_files") || store.ends_with("_postgres");
+}
+
 const JsonValue& ExpectedOf(const std::string& release) {
   static const auto all = [] {
     std::map<std::string, JsonValue> read;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "api/common/json.h"
@@ -15,6 +16,13 @@ inline constexpr char kFolder[] = HALO_SOURCE_ROOT "/tests/released/";
 std::vector<std::string> Releases();
 // Returns those whose expected.json has this member.
 std::vector<std::string> ReleasesWith(const std::string& member);
+
+// Returns the release and the name of every store that has recorded digests, such as "files",
+// "large_group" and "teams_postgres".
+std::vector<std::tuple<std::string, std::string>> RecordedStores();
+
+// Returns whether a recorded store is one of a pair beside the main one, such as "teams_files".
+bool IsFurther(const std::string& store);
 
 // Returns a release's expected.json, with the right value wherever the release gave a wrong one.
 const api::JsonValue& ExpectedOf(const std::string& release);

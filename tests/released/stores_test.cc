@@ -237,8 +237,14 @@ TEST_P(ReleasedKeptFilesTest, TheAuditCopiesVerifyAndTheSinkAndTheSignerContinue
   Halo({"audit", "verify", "--public-key-file", "audit.pub", "--heads-from", Kept("sink")});
 }
 
+std::vector<ReleasedStoreTest::ParamType> FurtherStores() {
+  auto stores = RecordedStores();
+  std::erase_if(stores, [](const auto& store) { return !IsFurther(std::get<1>(store)); });
+  return stores;
+}
+
 INSTANTIATE_TEST_SUITE_P(Releases, ReleasedStoreTest,
-                         testing::Combine(testing::ValuesIn(Releases()),
+                         testing::Combine(testing::ValuesIn(ReleasesWith("files")),
                                           testing::Values("files", "postgres")),
                          NameOf);
 INSTANTIATE_TEST_SUITE_P(Releases, ReleasedCredentialsTest,
@@ -254,12 +260,7 @@ INSTANTIATE_TEST_SUITE_P(Releases, ReleasedLargeGroupTest,
                          testing::Combine(testing::ValuesIn(ReleasesWith("large_group_requests")),
                                           testing::Values("large_group")),
                          NameOf);
-INSTANTIATE_TEST_SUITE_P(Releases, ReleasedFurtherStoreTest,
-                         testing::Combine(testing::ValuesIn(ReleasesWith("teams_flags")),
-                                          testing::Values("teams_files", "teams_postgres",
-                                                          "upgraded_files", "upgraded_postgres",
-                                                          "unfinished_files",
-                                                          "unfinished_postgres")),
+INSTANTIATE_TEST_SUITE_P(Releases, ReleasedFurtherStoreTest, testing::ValuesIn(FurtherStores()),
                          NameOf);
 INSTANTIATE_TEST_SUITE_P(Releases, ReleasedControllerTest,
                          testing::Combine(testing::ValuesIn(ReleasesWith("controller_flags")),
