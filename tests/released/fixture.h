@@ -51,6 +51,12 @@ inline api::JsonObject ByName(const JsonValue& replay) {
 class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, std::string>> {
  protected:
   void SetUp() override {
+    ASSERT_NO_FATAL_FAILURE(Load());
+    MigrateDatabase();
+  }
+
+  // Leaves a recorded store as its release has left it.
+  void Load() {
     const auto& [release, source] = GetParam();
     expected_ = ExpectedOf(release);
     if (const JsonValue* time = expected_.as_object().if_contains("time")) {
@@ -72,7 +78,6 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
       ASSERT_OK_AND_ASSIGN(const std::string empty, cluster_->CreateDatabase("released"));
       ASSERT_OK_AND_ASSIGN(
           store_, TestStore::OnCluster(*cluster_, [&](const std::string&) { return empty; }));
-      serve_flags_ = {"--auto-migrate"};
     } else {
       ASSERT_OK_AND_ASSIGN(store_, TestStore::OnFiles());
     }
@@ -85,6 +90,13 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
       const engine::Timestamp time{expected_.at("time").as_int64() * 1'000'000};
       serve_flags_.push_back("--expect-store=" + Expand(store->at_pointer("/1/id")));
       serve_flags_.push_back("--confirm-time=" + engine::FormatTimestamp(time));
+    }
+  }
+
+  // A data directory needs no command.
+  void MigrateDatabase() {
+    if (cluster_ != nullptr) {
+      Execute("halo-server", OnStore({"migrate"}));
     }
   }
 

@@ -8,5 +8,5 @@ released_test = executable('released_test',
   cpp_args: ['-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
              '-DHALO_RELEASED_PROGRAM="' + released_program.full_path() + '"'],
   link_with: plane_lib, dependencies: [server_support_dep, http_dep, json_dep])
-test('released', released_test, protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 300,
+test('released', released_test, protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 600,
   depends: [halo_server, halo, released_program])

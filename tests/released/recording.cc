@@ -37,6 +37,16 @@ JsonValue ReadCorrected(const std::string& release) {
       }
     }
   }
+  // Every store has all features, so the route that reported on an upgrade is gone.
+  if (release == "cd6c28a") {
+    for (const std::string backend : {"_files", "_postgres"}) {
+      for (const std::string store : {"upgraded", "unfinished"}) {
+        expected.at(store + backend).at("/api/v1/upgrade") = Parse("[404, {}]");
+      }
+      JsonValue& requests = expected.at("unfinished" + backend + "_requests");
+      requests.at("kind in an upgraded store").at("status") = 201;
+    }
+  }
   return expected;
 }
 

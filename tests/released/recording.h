@@ -24,7 +24,7 @@ std::vector<std::tuple<std::string, std::string>> RecordedStores();
 // Returns whether a recorded store is one of a pair beside the main one, such as "teams_files".
 bool IsFurther(const std::string& store);
 
-// Returns a release's expected.json, with the right value wherever the release gave a wrong one.
+// Returns a release's expected.json, with today's value wherever README.md names a difference.
 const api::JsonValue& ExpectedOf(const std::string& release);
 
 // Fails the test and returns null unless `text` is JSON.

@@ -1,6 +1,7 @@
 // Today's programs open the stores of every release (README.md).
 
 #include "tests/released/fixture.h"
+#include "tests/released/journal_rows.h"
 
 namespace released {
 namespace {
@@ -45,6 +46,56 @@ TEST_P(ReleasedStoreTest, TakesWritesAndOpensAgain) {
   ExpectKept(written, ReadRecordedPaths(), "");
   EXPECT_TRUE(Call("GET", old_cluster).at_pointer("/1/spec/upgraded").as_bool());
   EXPECT_EQ(audit_total(), entries + 3);
+}
+
+class ReleasedRowsTest : public ReleasedStoreTest {
+ protected:
+  // The test reads the rows before it migrates.
+  void SetUp() override { Load(); }
+
+  std::string Where() const { return cluster_ != nullptr ? store_->url() : PathOf("data"); }
+
+  JournalRows ReadOldRows() {
+    if (cluster_ != nullptr || std::filesystem::exists(PathOf("data/halo.db"))) {
+      return ReadJournalRows(Where());
+    }
+    // Only Halo can read the log files of format 1, so it turns a copy of them into tables.
+    // AnswersAndReplaysAsItsReleaseDid compares what it reads there with the release's digests.
+    std::filesystem::create_directory(PathOf("logs"), PathOf("data"));
+    std::filesystem::create_directory(PathOf("tables"), PathOf("data"));
+    std::filesystem::copy(PathOf("data"), PathOf("logs"));
+    Execute("halo", {"backup", "tables/halo.db", "--data-dir", "logs"});
+    return ReadJournalRows(PathOf("tables"));
+  }
+
+  // Returns the body of the answer.
+  JsonValue Expect(int status, const std::string& method, const std::string& path,
+                   const std::string& body = "") {
+    const JsonValue answer = Call(method, path, body);
+    EXPECT_TRUE(answer.at(0) == status) << method << " " << path << api::CanonicalJson(answer);
+    return answer.at(1);
+  }
+};
+
+TEST_P(ReleasedRowsTest, StayUnchangedAndTheStoreTakesAKindALeaseAndADelayedDeletion) {
+  const JournalRows old_rows = ReadOldRows();
+  MigrateDatabase();
+  ASSERT_NO_FATAL_FAILURE(Start());
+
+  Expect(201, "PUT", "/api/v1/kinds/Ticket",
+         R"({"kind":"Ticket","plural":"tickets","deletion_delay":"1h"})");
+  Expect(200, "PUT", "/api/v1/leases/sweeper", R"({"holder":"one","ttl":"1h"})");
+  Expect(409, "PUT", "/api/v1/leases/sweeper", R"({"holder":"two","ttl":"1h"})");
+  const std::string tenancy = further_ == "teams" ? R"(,"tenancy":{"team":"pay"})" : "";
+  const JsonValue ticket = Expect(201, "POST", "/api/hyperfleet/v1/tickets",
+                                  R"({"kind":"Ticket","name":"first","spec":{})" + tenancy + "}");
+  const std::string href(ticket.at("href").as_string());
+  Expect(202, "DELETE", href);
+  EXPECT_TRUE(Expect(200, "GET", href).as_object().contains("delete_after"));
+
+  ASSERT_OK(server_->Stop());
+  ExpectOnlyAddedRows(old_rows, Where());
+  Halo({"journal", "verify"});
 }
 
 class ReleasedCredentialsTest : public ReleasedStoreTest {
@@ -246,6 +297,11 @@ std::vector<ReleasedStoreTest::ParamType> FurtherStores() {
 INSTANTIATE_TEST_SUITE_P(Releases, ReleasedStoreTest,
                          testing::Combine(testing::ValuesIn(ReleasesWith("files")),
                                           testing::Values("files", "postgres")),
+                         NameOf);
+INSTANTIATE_TEST_SUITE_P(Releases, ReleasedRowsTest, testing::ValuesIn(RecordedStores()), NameOf);
+INSTANTIATE_TEST_SUITE_P(Copies, ReleasedRowsTest,
+                         testing::Combine(testing::ValuesIn(ReleasesWith("audit_flags")),
+                                          testing::Values("backup", "export")),
                          NameOf);
 INSTANTIATE_TEST_SUITE_P(Releases, ReleasedCredentialsTest,
                          testing::Combine(testing::ValuesIn(ReleasesWith("files_requests")),
