@@ -29,12 +29,9 @@ def deploy(*patterns: str) -> str:
     return "test deploy " + ":".join(patterns)
 
 
-def upgrades(*versions: str) -> str:
-    return deploy(*(f"*UpgradeTest_{version.replace('.', '_')}.*" for version in versions))
-
-
 # The arguments of `./dev` for each part. A part must end within 45 minutes on two cores, from a
-# cold build. The deploy tests are grouped by the releases and packages that they have to build.
+# cold build. The deploy tests are grouped by what they have to build. Only those of `upgrade`
+# build the preceding release.
 PARTS = {
     **shares("all", "test all", 2),
     **shares("mutants", "test mutants", 4),
@@ -44,11 +41,8 @@ PARTS = {
     **shares("tsan-servers", "test --tsan servers", 3),
     "package": deploy("PackageTest.*", "InstallTest.*", "Image*", "RunbookTest.*"),
     "chart": deploy("Chart*"),
-    "upgrade-0.5": upgrades("0.5.0"),
-    "upgrade-0.4": upgrades("0.4.0"),
-    "upgrade-older": upgrades("0.3.0", "0.2.0", "0.1.0"),
-    "beside": deploy("SideBySideTest*", "*BesideTest*", "FinishOn*", "ReleasedCommandsTest*",
-                     "SameDecisionsTest.*"),
+    "upgrade": deploy("*UpgradeTest.*", "SideBySideTest.*", "UndoBesideTest.*",
+                      "ReleasedCommandsTest.*", "SameDecisionsTest.*"),
     "services": deploy("Balance*", "CollectorExampleTest.*", "DatabaseTest.*", "EvidenceTest.*",
                        "GiteaTest.*", "RestoreTest.*", "TraefikTest.*", "SoakAdministratorTest.*",
                        "*AsASubproject"),

@@ -41,8 +41,7 @@ patroni_packages() { echo patroni python3-etcd; }
 demo_packages() { echo docker-registry git openssl; }
 deb_packages() { echo build-essential debhelper; }
 image_packages() { echo mmdebstrap umoci; }
-# Upgrade tests build the releases up to 0.4, which need yaml-cpp.
-deploy_packages() { echo curl haproxy iproute2 libyaml-cpp-dev nodejs npm python3-yaml zsh; }
+deploy_packages() { echo curl haproxy iproute2 nodejs npm python3-yaml zsh; }
 # clang-tidy 22 skips library headers and is several times faster. Only Debian 12's security suite
 # has it. This asks apt for its sources, because a fresh machine has no package lists yet.
 clang_version() {

@@ -1,9 +1,8 @@
-"""Builds of the last commit and of a release, from clones outside the checkout."""
+"""Builds of the last commit and of the preceding release, from clones outside the checkout."""
 
 import contextlib
 import fcntl
 import functools
-import json
 import os
 import pathlib
 import shutil
@@ -20,8 +19,8 @@ CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / "
 # Removed when the tests end.
 _SCRATCH = tempfile.TemporaryDirectory(prefix="halo-deploy.")
 SCRATCH = pathlib.Path(_SCRATCH.name)
-# The commit of each version, newest first.
-RELEASES = releases()
+# The commit of the preceding release, which is in the first row of the table of releases.
+RELEASED_COMMIT = next(iter(releases().values()))
 JOBS = f"-j{os.environ.get('HALO_JOBS') or os.cpu_count()}"
 
 
@@ -86,28 +85,31 @@ def image() -> pathlib.Path:
     return SCRATCH / "image"
 
 
-def released_programs(commit: str) -> pathlib.Path:
-    """A folder with the programs of a release, which are built once per machine."""
-    kept = CACHE / "released" / commit
+@functools.cache
+def released_build() -> pathlib.Path:
+    """The configured build folder of the preceding release."""
+    source = clone(RELEASED_COMMIT)
+    run("meson", "setup", "build", "-Doptimization=g", "-Ddebug=false", "-Dwerror=false",
+        "-Dmutants=false", "-Dtests=false", cwd=source)
+    return source / "build"
+
+
+def released_programs() -> pathlib.Path:
+    """A folder with the programs of the preceding release, which are built once per machine."""
+    kept = CACHE / "released" / RELEASED_COMMIT
     if not kept.exists():
-        source = clone(commit)
-        run("meson", "setup", "build", "-Doptimization=g", "-Ddebug=false", "-Dwerror=false",
-            "-Dmutants=false", cwd=source)
-        # `halo` has not always been in the same folder.
-        targets = json.loads((source / "build/meson-info/intro-targets.json").read_text())
-        programs = [os.path.relpath(target["filename"][0], (source / "build").resolve())
-                    for target in targets if target["name"] in ("halo-server", "halo")]
-        run("ninja", JOBS, *programs, cwd=source / "build")
-        run("install", "-Dt", f"{kept}.new", *programs, cwd=source / "build")
+        programs = ["api/main/halo-server", "api/main/halo"]
+        run("ninja", JOBS, *programs, cwd=released_build())
+        run("install", "-Dt", f"{kept}.new", *programs, cwd=released_build())
         os.rename(f"{kept}.new", kept)
     return kept
 
 
 @functools.cache
-def released_package(commit: str) -> pathlib.Path:
-    """Today's packaging around the programs of a release. It is older than `package()`."""
-    tree = shutil.copytree(package().with_name("installed"), SCRATCH / f"installed-{commit}")
-    shutil.copytree(released_programs(commit), tree / "usr/bin", dirs_exist_ok=True)
+def released_package() -> pathlib.Path:
+    """Today's packaging around the preceding release's programs. It is older than `package()`."""
+    tree = shutil.copytree(package().with_name("installed"), SCRATCH / "installed-release")
+    shutil.copytree(released_programs(), tree / "usr/bin", dirs_exist_ok=True)
     deb = pathlib.Path(run(clone("HEAD") / "deploy/build-deb", tree, SCRATCH).splitlines()[-1])
     old, new = (run("dpkg-deb", "--field", file, "Version").strip() for file in (deb, package()))
     run("dpkg", "--compare-versions", old, "lt", new)

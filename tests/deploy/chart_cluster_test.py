@@ -5,7 +5,7 @@ import sys
 import threading
 import unittest
 
-from builds import RELEASES, released_programs
+from builds import ROOT, released_programs
 from chart_secrets import OPERATOR, Namespace
 from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, Refused, own_values, parse, pod_spec,
                          programs, published_values, render)
@@ -17,14 +17,12 @@ from kube_pod import Pod
 ENDPOINT_LAG_SECONDS = 2
 
 
-class ChartClusterTest(unittest.TestCase):
+class ClusterCase(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         api_server_programs()
-        cls.images = {"last": released_programs(RELEASES["0.3.0"]), "this": programs()}
         cls.machine = cls.enterClassContext(Machine())
         cls.api = ApiServer(cls.machine)
-        cls.namespace = Namespace(cls.machine)
 
     def apply(self, version, namespace, *values):
         """Installs or upgrades, and returns Helm's notes."""
@@ -34,6 +32,8 @@ class ChartClusterTest(unittest.TestCase):
     def get(self, version, namespace, what):
         return parse(self.api.helm(version, namespace, "get", what, "halo"))
 
+
+class ChartClusterTest(ClusterCase):
     def install_each(self, prefix, files):
         for version in HELM_VERSIONS:
             for number, file in enumerate(files):
@@ -92,6 +92,14 @@ class ChartClusterTest(unittest.TestCase):
             self.apply(3, "import")
             self.assertEqual(first_container(), "import-halos")
 
+
+class HelmUpgradeTest(ClusterCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.images = {"last": released_programs(), "this": programs()}
+        super().setUpClass()
+        cls.namespace = Namespace(cls.machine)
+
     def release(self, version, namespace, file, tag, around):
         """Runs the migration job, if there is one, then applies. Returns the stored Deployment."""
         values = (file, {"halo": {"image": {"tag": tag}}})
@@ -117,12 +125,11 @@ class ChartClusterTest(unittest.TestCase):
         return int(self.namespace.postgres.sql(r"\c halo", query))
 
     def roll(self, version, file, work, clients):
-        """Replaces the last release's pods one by one. Returns the load and a new pod."""
+        """Replaces the preceding release's pods one by one. Returns the load and a new pod."""
         around = self.namespace.empty_database({})
         around.image = self.images.__getitem__
         deployment = self.release(version, file.stem, file, "last", around)
         old = [self.ready_pod(deployment, around) for _ in range(deployment["spec"]["replicas"])]
-        old_schema = self.schema_version()
         load = Load(list(old), work, clients)
         self.addCleanup(load.stop)
 
@@ -143,7 +150,7 @@ class ChartClusterTest(unittest.TestCase):
         serve(load.endpoints)
         load.stop()
         self.assertEqual(load.failures[:5], [])
-        self.assertGreater(self.schema_version(), old_schema)
+        self.assertEqual(self.schema_version(), len(list(ROOT.glob("migrations/*.sql"))))
         print(f"{load.answered.total()} requests, none failed", file=sys.stderr)
         return load, load.endpoints[0]
 

@@ -6,10 +6,9 @@ import subprocess
 import tempfile
 import unittest
 
-from builds import ROOT
+from builds import RELEASED_COMMIT, ROOT
 from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, Refused, helm, own_values, parse,
                          pod_spec, render, yaml)
-from each_release import ReleaseCase, for_each_release
 
 ALL_PARTS = OWN_VALUES / "halos-all-parts.yaml"
 WITH_JOB = OWN_VALUES / "halos-on-postgres.yaml"
@@ -41,11 +40,10 @@ def render_reusing(old_defaults, *values, version=4):
         return parse(helm(version, "template", "halo", chart, "--namespace=halo", values=values))
 
 
-@for_each_release
-class ChartReuseValuesTest(ReleaseCase):
+class ChartReuseValuesTest(unittest.TestCase):
     def test_renders_the_same_with_the_old_defaults(self):
         old = subprocess.check_output(
-            ["git", "show", f"{self.commit}:deploy/helm/halo/values.yaml"], cwd=ROOT)
+            ["git", "show", f"{RELEASED_COMMIT}:deploy/helm/halo/values.yaml"], cwd=ROOT)
         for file in own_values():
             self.assertEqual(render_reusing(old, file), render(file), file.name)
         new_keys = {"halo": {"forge": {"existingSecret": "forge"}, "retention": {"audit": "90d"}}}

@@ -2,14 +2,10 @@
 
 STORE = "--data-dir ../data"
 
-# A release runs the commands of its version and of earlier ones, in this order, in a checkout and
-# with HALO_SERVER set. A number at the start is the exit code, and `alice` stands for her session
-# instead of the operator's token. The test's `expand` fills in each $NAME. `context` finds a login
-# that the release has stored.
-COMMANDS: dict[str, str] = {}
-COMMANDS["0.5.0"] = f"""\
-upgrade status
-upgrade finish --reason r --yes
+# Both programs run these in this order, in a checkout and with HALO_SERVER set. A number at the
+# start is the exit code, and `alice` stands for her session instead of the operator's token. The
+# test's `expand` fills in each $NAME. `context` finds a login that the release has stored.
+CASES = f"""\
 store id
 store id {STORE}
 store detach {STORE} --reason r --yes
@@ -33,8 +29,6 @@ restore topic orders --yes
 apply -f ../../refunds.yaml --prune -l repo=topics
 delete topic refunds --now --reason r
 tokens create broker --role adapter --adapter broker --kind Topic
-"""
-COMMANDS["0.4.0"] = """\
 version
 help kill
 completion bash
@@ -81,8 +75,6 @@ alice requests create mcp-server wiki --justification mistake
 alice requests withdraw $REQUEST
 users erase bob@example.com --reason r --dry-run
 users erase bob@example.com --reason r
-"""
-COMMANDS["0.3.0"] = f"""\
 --version
 2
 2 exp
@@ -167,7 +159,10 @@ alice requests create mcp-server wiki --justification r
 devices revoke $DEVICE
 users revoke-sessions bob@example.com
 alice logout
-"""
+""".splitlines()
+
+# The preceding release has these commands, and this build does not.
+REMOVED = {"upgrade", "upgrade status", "upgrade finish"}
 
 # These results differ on purpose. Each has its reason, and a pattern for the part that differs.
 VERSION = ("each release has its own number", r"\d+\.\d+\.\d+")
@@ -185,58 +180,11 @@ VARYING = {
     f"doctor --policy-dir . {STORE}": FREE_SPACE,
 }
 
-# These differ from one release only, and take the place of an entry above.
-LINE_SEPARATOR = ("JSON now escapes a line separator, which keeps its value", r"\u2028|\\u2028")
-NEW_CHECKS = ("it shows the store's id, the upgrade and the streams; free space changes by itself",
-              r'\w+ +(store|upgrade|streams)  .*\n( {20}.*\n)?'
-              r'|\{"advice":"[^"]*","area":"(store|upgrade)"[^}]*\},|\d+ of \d+'
-              r'|,\{"advice":"","area":"streams"[^}]*\}')
-STUCK = ("it warns of stuck resources",
-         r'warn +adapters  .*\n {20}.*\n|\{"advice":"[^"]*","area":"adapters"[^}]*\},')
-NEW_MEMBER = ("a resource's record has a new member", ',"schedule_change":"none"')
-
-
-def new_streams(names: str) -> tuple[str, ...]:
-    return ("the release lacks these streams",
-            rf'({names})  .*\n|,\{{"name":"({names})"[^{{}}]*(\{{\}})?\}}|(\{{\}}\n)+\Z')
-
-
-def both(one: tuple[str, ...], other: tuple[str, ...]) -> tuple[str, ...]:
-    return tuple(map("|".join, zip(one, other)))
-
-
-LISTS_STREAMS = (f"journal streams {STORE}", f"journal diff {STORE} --compare ../data",
-                 f"journal verify {STORE}", f"replay {STORE} --print")
-CORRECTED: dict[str, dict[str, tuple[str, ...]]] = {}
-CORRECTED["0.5.0"] = {
-    f"doctor --policy-dir . {STORE}": both(FREE_SPACE, STUCK),
-    "kinds apply -f ../../kind.yaml --dry-run": ("JSON has a new member", r',"warnings":\[\]'),
-    **dict.fromkeys(("kinds apply -f ../../kind.yaml --reason r", "kinds apply -f ../../kind.yaml"),
-                    ("JSON has two new members", r',"(effects|warnings)":\[\]')),
+# These differ from the preceding release only, and take the place of an entry above.
+CORRECTED: dict[str, tuple[str, str]] = {
     "adapter run broker --kind Topic --server $DIRECT -- sh ../../adapter.sh": (
-        "the script's input has three new members", r',"owner" :null,"reports" :{},"targets" :{}'),
-}
-CORRECTED["0.4.0"] = {
-    f"doctor --policy-dir . {STORE}": both(NEW_CHECKS, STUCK),
-    f"journal cat {STORE}": NEW_MEMBER,
-    "init ../acme": ("it advises tokens for programs", r"; give each\n.*`halo tokens create`"),
-    "undo --actor ops --since $START --dry-run": (
-        "the hint names a command that an editor may run", "`halo (audit list|history)`"),
-    **dict.fromkeys(LISTS_STREAMS, new_streams("lineage|kinds")),
-}
-CORRECTED["0.3.0"] = {
-    "toggle eval --user alice@example.com": (
-        "a toggle that the server has killed was shown as on",
-        r'(on |off)(?=  github-mcp)| +(the toggle is killed|killed by .*)\n'
-        r'|\{"kill(ed)?":[^\]]*"name":"github-mcp".*?"why":"[^"]*"\}'),
-    f"doctor --policy-dir . {STORE}": both(NEW_CHECKS, (
-        "it has more checks to skip, and `1 issues` lost its s",
-        r'skip .*\n|\{"advice":"","area":"\w+","grade":"skip"[^}]*\},|(?<=1 issue)s')),
-    "whoami --user alice@example.com --groups Platform": (
-        "JSON has a new member for names in another case", r',"warnings":\[.*?matters"\]'),
-    f"journal cat {STORE}": both(LINE_SEPARATOR, NEW_MEMBER),
-    **dict.fromkeys(LISTS_STREAMS, new_streams("recovery|lineage|kinds")),
-    f"replay {STORE} --print": both(LINE_SEPARATOR, new_streams("recovery|lineage|kinds")),
+        "the script's input has its members in order, and no space before a colon",
+        r'"owner" ?:null,|"reports" ?:\{\},|(?<="targets") '),
 }
 
 WRITES_FILES = ("exp (start|pause|conclude)|backup|controller|journal (export|trim)"

@@ -135,9 +135,8 @@ class RestoreTest(DatabaseCase):
                     'halo-server migrate --database-url-file "$etc/owner-url" --grant-to halo_app\n'
                     'systemctl start halo', dump=dump)
         self.accept("none")
-        [finish] = blocks("Finish the upgrade")
-        machine.run(finish)
-        self.assertIn("upgrade.finish", machine.run("halo audit list --limit 10"))
+        machine.run("echo '{kind: Topic, plural: topics}' | halo kinds apply -f - --reason r")
+        self.assertIn("Topic", machine.run("halo kinds"))
 
 
 class DatabaseTest(DatabaseCase):

@@ -1,4 +1,4 @@
-"""Generates people, and policies for them that release 0.3.0 calls valid."""
+"""Generates people, and policies for them. Some have errors with which a server still serves."""
 
 import json
 import pathlib

@@ -1,7 +1,6 @@
 """Sends generated requests to one server, and notes what it decides.
 
-No random draw depends on an answer, so one seed gives every release the same requests. A request
-that a correction concerns must leave the same state in all releases.
+No random draw depends on an answer, so one seed gives every server the same requests.
 """
 
 import json

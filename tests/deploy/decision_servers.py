@@ -110,7 +110,7 @@ class Answer(NamedTuple):
 
 
 class Server:
-    """A server with an empty store. `more` changes its flags, and None takes one out."""
+    """A server with an empty store. `more` adds flags or changes them."""
 
     def __init__(self, cleanup: contextlib.ExitStack, site: Site, programs: pathlib.Path,
                  policy: pathlib.Path, more: Json | None = None) -> None:
@@ -125,7 +125,7 @@ class Server:
         inherited = {name: value for name, value in os.environ.items()
                      if name == "HALO_MUTANT" or name.endswith("SAN_OPTIONS")}
         process = cleanup.enter_context(subprocess.Popen(
-            [programs / "halo-server", "serve", *(f"--{k}={v}" for k, v in flags.items() if v)],
+            [programs / "halo-server", "serve", *(f"--{k}={v}" for k, v in flags.items())],
             cwd=site.root, env={"HOME": str(site.root), **inherited}, stdout=subprocess.PIPE,
             text=True, stderr=cleanup.enter_context((folder / "log").open("w"))))
         cleanup.callback(process.kill)

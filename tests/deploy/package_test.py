@@ -7,8 +7,7 @@ import shlex
 import shutil
 import unittest
 
-from builds import SCRATCH, package, released_package, run
-from each_release import ReleaseCase, for_each_release
+from builds import RELEASED_COMMIT, SCRATCH, package, released_package, run
 from serving import serving, try_readme
 
 
@@ -126,13 +125,10 @@ class PackageTest(PackageCase):
         self.assertEqual(self.inside("systemd-analyze", "verify", "halo.service"), "")
 
 
-@for_each_release
-class PackageUpgradeTest(PackageCase, ReleaseCase):
-    oldest = "0.1.0"
-
+class PackageUpgradeTest(PackageCase):
     def test_an_upgrade_keeps_data_token_and_settings(self):
-        self.install(released_package(self.commit))
-        self.assertIn(self.commit, self.inside("halo-server", "--version"))
+        self.install(released_package())
+        self.assertIn(RELEASED_COMMIT, self.inside("halo-server", "--version"))
         settings = self.root / "etc/halo/halo.env"
         settings.write_text("HALO_LOG_LEVEL=warn\n")
         token = self.tokens.read_text().strip().split(":")[1]
@@ -143,7 +139,7 @@ class PackageUpgradeTest(PackageCase, ReleaseCase):
             before = shell(reads)
 
         self.install(package())
-        self.assertNotIn(self.commit, self.inside("halo-server", "--version"))
+        self.assertNotIn(RELEASED_COMMIT, self.inside("halo-server", "--version"))
         self.assertEqual(settings.read_text(), "HALO_LOG_LEVEL=warn\n")
         with self.service() as shell:
             self.assertEqual(shell(reads), before)

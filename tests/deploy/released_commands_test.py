@@ -1,6 +1,6 @@
-"""Every command of a release prints the same through a pipe as it does in this build.
+"""Every command of the preceding release prints the same through a pipe as it does in this build.
 
-Both programs get the release's recorded policy and store, and one server that serves them. A relay
+Both programs get the newest recorded policy and store, and one server that serves them. A relay
 before the server repeats its first answer, so a change and a new token are the same for both.
 """
 
@@ -21,14 +21,15 @@ import sys
 import tempfile
 import threading
 import time
+import unittest
 
 from builds import ROOT, released_programs
-from command_cases import COMMANDS, CORRECTED, VARYING, WRITES_FILES
-from each_release import ReleaseCase, for_each_release
+from command_cases import CASES, CORRECTED, REMOVED, VARYING, WRITES_FILES
 
 sys.path += [str(ROOT / "tools"), str(ROOT / "tests/operations")]
 from from_help import read_commands  # noqa: E402
 from machine import until  # noqa: E402
+from release import releases  # noqa: E402
 
 ALICE = "alice@example.com"
 TOKEN = "0123456789abcdef0123456789abcdef"
@@ -125,18 +126,16 @@ def parts_of(case):
     return int(code or 0), bool(user), words
 
 
-@for_each_release
-class ReleasedCommandsTest(ReleaseCase):
+class ReleasedCommandsTest(unittest.TestCase):
     def setUp(self):
-        self.old = released_programs(self.commit) / "halo"
+        self.old = released_programs() / "halo"
         self.server, self.new = os.environ["HALO_BUILT_PROGRAMS"].split(":")
-        self.cases = [case for since, cases in COMMANDS.items() if self.is_at_least(since)
-                      for case in cases.splitlines()]
-        self.corrected = CORRECTED.get(self.version, {})
 
     def write_files(self):
         self.top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        kept = ROOT / "tests/released" / self.commit
+        # A release that has the formats of the one before has no main store of its own.
+        kept = next(folder for commit in releases().values()
+                    if ((folder := ROOT / "tests/released" / commit) / "files.tar.gz").exists())
         self.recorded = json.loads((kept / "expected.json").read_text())
         requests = self.recorded["files_requests"]
         self.session = requests["live login"]["headers"]["Cookie"].split("=", 1)[1]
@@ -215,19 +214,23 @@ class ReleasedCommandsTest(ReleaseCase):
 
     def test_every_released_command_has_a_case_that_succeeds(self):
         tried = {re.match(r"[a-z][a-z-]*( [a-z][a-z-]*)?|", words)[0]
-                 for code, _, words in map(parts_of, self.cases) if code == 0}
+                 for code, _, words in map(parts_of, CASES) if code == 0}
         for command in read_commands([str(self.old)])[1:]:
             name = command.name.removeprefix("halo ")
-            if not command.usage.endswith(" SUBCOMMAND"):
+            if not command.usage.endswith(" SUBCOMMAND") and name not in REMOVED:
                 first_words = set() if command.subcommands else {t.split(" ")[0] for t in tried}
                 self.assertIn(name, tried | first_words)
-        self.assertLessEqual(set(self.corrected), set(self.cases))
-        self.assertLessEqual(set(VARYING), set("".join(COMMANDS.values()).splitlines()))
+        self.assertLessEqual(set(VARYING | CORRECTED), set(CASES))
+
+    def test_only_the_named_commands_are_removed(self):
+        old, new = ({command.name.removeprefix("halo ") for command in read_commands([str(halo)])}
+                    for halo in (self.old, self.new))
+        self.assertEqual(old - new, REMOVED)
 
     def test_output_and_exit_code_are_the_same(self):
         self.write_files()
         self.start_server()
-        for case in self.cases:
+        for case in CASES:
             code, as_alice, words = parts_of(self.expand(case))
             self.relay.answers = {}
             # A script for a shell has no JSON.
@@ -237,7 +240,7 @@ class ReleasedCommandsTest(ReleaseCase):
                                 for program in (self.old, self.new))
                     self.assertEqual((old.returncode, new.returncode), (code, code),
                                      old.stderr + new.stderr)
-                    _, differing = (VARYING | self.corrected).get(case, ("", "^$"))
+                    _, differing = (VARYING | CORRECTED).get(case, ("", "^$"))
                     before, after = (re.sub(differing, "", run.stdout).splitlines(keepends=True)
                                      for run in (old, new))
                     changes = "".join(difflib.unified_diff(before, after, n=0))

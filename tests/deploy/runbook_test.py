@@ -1,4 +1,4 @@
-"""The runbook's steps that need root, the Debian package, an older release or a long wait."""
+"""The runbook's steps that need root, the Debian package, the preceding release or a long wait."""
 
 import contextlib
 import pathlib
@@ -7,8 +7,7 @@ import subprocess
 import sys
 import unittest
 
-from builds import ROOT, package, released_package
-from each_release import ReleaseCase, for_each_release
+from builds import RELEASED_COMMIT, ROOT, package, released_package
 
 sys.path.append(str(ROOT / "tests/operations"))
 from machine import Machine, scratch, until  # noqa: E402
@@ -97,10 +96,9 @@ class RunbookTest(RunbookCase):
         self.assertFalse(serves("old"))
 
 
-@for_each_release
-class RunbookUpgradeTest(RunbookCase, ReleaseCase):
+class RunbookUpgradeTest(RunbookCase):
     def serves_release(self):
-        return f'commit="{self.commit}' in self.machine.call("/metrics")
+        return f'commit="{RELEASED_COMMIT}' in self.machine.call("/metrics")
 
     def use_controller(self):
         """Makes records of the controller. Its own port refuses the calls."""
@@ -125,7 +123,7 @@ class RunbookUpgradeTest(RunbookCase, ReleaseCase):
         machine.add_cluster("new")
         self.use_controller()
         [go_back] = blocks("Go back")
-        self.follow(go_back, released_package(self.commit))
+        self.follow(go_back, released_package())
         self.assertTrue(self.serves_release())
         machine.add_cluster("back")
         self.assertEqual(machine.clusters(), {"old", "new", "back"})
@@ -133,11 +131,11 @@ class RunbookUpgradeTest(RunbookCase, ReleaseCase):
         self.assertTrue(machine.call("/api/v1/audit")["verified"])
 
     def test_upgrades_and_goes_back_on_a_data_directory(self):
-        self.install(released_package(self.commit))
+        self.install(released_package())
         self.upgrade_and_go_back()
 
     def test_upgrades_and_goes_back_on_postgres(self):
-        self.install(released_package(self.commit))
+        self.install(released_package())
         postgres = Postgres(self.cleanup, self.machine, self.network, fsync="on")
         move_to_postgres(self.machine)
         migrate, _ = blocks("Upgrade")

@@ -1,4 +1,4 @@
-"""A release and this build serve one database, as they do during an upgrade."""
+"""The preceding release and this build serve one database, as they do during an upgrade."""
 
 import concurrent.futures
 import contextlib
@@ -9,11 +9,11 @@ import os
 import re
 import shutil
 import sys
+import unittest
 import urllib.error
 import urllib.request
 
-from builds import ROOT, released_programs
-from each_release import ReleaseCase, for_each_release
+from builds import RELEASED_COMMIT, ROOT, released_programs
 
 sys.path.append(str(ROOT / "tests/operations"))
 from machine import CLUSTERS, Folder, until  # noqa: E402
@@ -45,11 +45,10 @@ def report_of(adapter, generation):
                            for condition in ("Available", "Applied", "Health")]}
 
 
-@for_each_release
-class SideBySideTest(ReleaseCase):
+class SideBySideTest(unittest.TestCase):
     def setUp(self):
         cleanup = self.enterContext(contextlib.ExitStack())
-        old = self.old = Folder(cleanup, list(released_programs(self.commit).iterdir()))
+        old = self.old = Folder(cleanup, list(released_programs().iterdir()))
         new = self.new = Folder(cleanup, os.environ["HALO_BUILT_PROGRAMS"].split(":"))
         old.configure()
         Postgres(cleanup, old)
@@ -88,27 +87,21 @@ class SideBySideTest(ReleaseCase):
         return json.loads(text) if text.startswith(("{", "[")) else text
 
     def test_both_write_and_each_sees_the_writes_of_the_other(self):
-        self.assertIn(f'commit="{self.commit}', self.call(self.old, "/metrics"))
-        self.assertNotIn(f'commit="{self.commit}', self.call(self.new, "/metrics"))
-        shares = [self.share_resources, self.share_kills, self.share_devices, self.share_people,
-                  self.share_spend]
-        if self.is_at_least("0.4.0"):
-            shares += [self.share_service_tokens, self.share_freezes, self.share_erasures]
-        if self.is_at_least("0.5.0"):
-            shares += [self.share_store, self.share_kinds, self.share_renewals, self.share_leases,
-                       self.share_waiting_deletions]
-        self.share_both_ways(*shares)
-        if not self.is_at_least("0.4.0"):
-            self.keep_service_tokens()
+        self.assertIn(f'commit="{RELEASED_COMMIT}', self.call(self.old, "/metrics"))
+        self.assertNotIn(f'commit="{RELEASED_COMMIT}', self.call(self.new, "/metrics"))
+        self.share_both_ways(
+            self.share_resources, self.share_kills, self.share_devices, self.share_people,
+            self.share_spend, self.share_service_tokens, self.share_freezes, self.share_erasures,
+            self.share_store, self.share_kinds, self.share_renewals, self.share_leases,
+            self.share_waiting_deletions)
         self.write_at_once()
         self.check_agreement()
-        if self.is_at_least("0.5.0"):
-            # These restart the servers, which resets the counters that were just checked.
-            self.share_both_ways(self.share_due_deletions)
-            for server in (self.old, self.new):
-                (server.etc / "teams.yaml").write_text(TEAMS)
-                server.configure(HALO_CONFIG=server.etc / "teams.yaml")
-            self.share_both_ways(self.share_teams)
+        # These restart the servers, which resets the counters that were just checked.
+        self.share_both_ways(self.share_due_deletions)
+        for server in (self.old, self.new):
+            (server.etc / "teams.yaml").write_text(TEAMS)
+            server.configure(HALO_CONFIG=server.etc / "teams.yaml")
+        self.share_both_ways(self.share_teams)
         self.check_replays()
 
     def share_both_ways(self, *shares):
@@ -213,10 +206,8 @@ class SideBySideTest(ReleaseCase):
         self.call(writer, "/api/v1/me", headers=person, status=[401])
 
     def share_store(self, name, writer, reader):
-        """The release has created the store, so it began finished."""
         self.assertEqual(self.call(reader, "/api/v1/store")["id"],
                          writer.run(f"halo store id {STORE}").strip())
-        self.assertTrue(self.call(reader, "/api/v1/upgrade")["finished"])
 
     def define(self, server, kind, **keys):
         """Returns the path of the kind's resources."""
@@ -310,16 +301,6 @@ class SideBySideTest(ReleaseCase):
         self.call(reader, f"{own}/statuses", report_of("dns", 1), pay, status=[403])
         self.call(reader, f"{other}/statuses", report_of("dns", 1), adapter, status=[404])
         self.call(reader, f"{own}/statuses", report_of("dns", 1), adapter)
-
-    def keep_service_tokens(self):
-        """Release 0.3.0 accepts no token, but it must follow and verify their records."""
-        made = self.call(self.new, "/api/v1/service-tokens", {"name": "ci", "role": "viewer"})
-        token = bearer(made["token"])
-        self.call(self.new, "/api/v1/me", headers=token)
-        self.call(self.old, "/api/v1/me", headers=token, status=[401])
-        self.call(self.new, f"/api/v1/service-tokens/{made['serviceToken']['id']}/revoke",
-                  {"reason": "retired"})
-        self.call(self.new, "/api/v1/me", headers=token, status=[401])
 
     def write_at_once(self):
         """Runs of writes let a server skip its catch-up, and then the other one interrupts it."""

@@ -1,12 +1,12 @@
-"""A release serves the same database while this build reverts, restores and undoes."""
+"""The preceding release serves the same database while this build reverts, restores and undoes."""
 
 import contextlib
 import os
 import shutil
 import sys
+import unittest
 
 from builds import ROOT, released_programs
-from each_release import ReleaseCase, for_each_release
 
 sys.path.append(str(ROOT / "tests/operations"))
 from machine import CLUSTERS, Folder  # noqa: E402
@@ -16,11 +16,10 @@ from runbook import blocks  # noqa: E402
 STORE = '--database-url-file "$etc/database-url"'
 
 
-@for_each_release
-class UndoBesideTest(ReleaseCase):
+class UndoBesideTest(unittest.TestCase):
     def test_the_release_folds_verifies_and_compacts_restored_resources(self):
         cleanup = self.enterContext(contextlib.ExitStack())
-        old = Folder(cleanup, list(released_programs(self.commit).iterdir()))
+        old = Folder(cleanup, list(released_programs().iterdir()))
         new = Folder(cleanup, os.environ["HALO_BUILT_PROGRAMS"].split(":"))
         old.configure()
         Postgres(cleanup, old)

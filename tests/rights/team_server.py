@@ -31,12 +31,11 @@ def logged_in(user: str, *groups: str) -> Json:
     return {"Cookie": f"halo_session={session(user, list(groups))}"}
 
 
-def write_policy(folder: pathlib.Path, site: Site, has_teams: bool) -> None:
+def write_policy(folder: pathlib.Path, site: Site) -> None:
     roles = {role: [f"{role}s"] for role in ("viewer", "operator", "approver", "auditor")}
     (folder / "halos.yaml").write_text(json.dumps({
         "kind": "Halos", "org": "acme",
-        "identity": {"adminGroups": ["admins"], "roles": roles,
-                     **({"teams": TEAMS} if has_teams else {})},
+        "identity": {"adminGroups": ["admins"], "roles": roles, "teams": TEAMS},
         "selfService": {"enabled": True, "launchers": ["laptop"]},
         "workloads": {
             "audience": "halo",
@@ -47,13 +46,11 @@ def write_policy(folder: pathlib.Path, site: Site, has_teams: bool) -> None:
 
 
 class TeamServer(Server):
-    def __init__(self, cleanup: contextlib.ExitStack, site: Site | None = None,
-                 programs: pathlib.Path | None = None, has_teams: bool = True,
-                 more: Json | None = None) -> None:
+    def __init__(self, cleanup: contextlib.ExitStack, site: Site | None = None) -> None:
         site = site or Site(cleanup)
         policy = pathlib.Path(tempfile.mkdtemp(dir=site.root))
         shutil.copy(TESTS / "control_plane/policy.yaml", policy)
-        write_policy(policy, site, has_teams)
+        write_policy(policy, site)
         (site.root / "fleet").write_text(FLEET_TOKEN)
         (site.root / "teams.yaml").write_text(json.dumps({
             "logging": {"output": "stderr", "level": "error"}, "entities": KINDS, "server": {
@@ -62,10 +59,9 @@ class TeamServer(Server):
                 "tenant": {"enabled": True, "claims_enabled": True, "system_header": "X-System",
                            "dimensions": [{"header": "X-Team", "key": "team", "required": True}]}},
         }))
-        programs = programs or pathlib.Path(os.environ["HALO_TEST_PROGRAMS"]).parent
+        programs = pathlib.Path(os.environ["HALO_TEST_PROGRAMS"]).parent
         super().__init__(cleanup, site, programs, policy, {
-            "config": "teams.yaml", "token-file": "fleet", "trusted-proxy-cidrs": "127.0.0.1",
-            **(more or {})})
+            "config": "teams.yaml", "token-file": "fleet", "trusted-proxy-cidrs": "127.0.0.1"})
         self.cleanup = cleanup
 
     def service_token(self, role: str, **limits: object) -> Json:
