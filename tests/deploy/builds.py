@@ -105,6 +105,17 @@ def released_programs() -> pathlib.Path:
     return kept
 
 
+def released_library() -> pathlib.Path:
+    """The preceding release's installed library and headers, which are built once per machine."""
+    kept = CACHE / "released" / f"{RELEASED_COMMIT}-library"
+    if not kept.exists():
+        run("ninja", JOBS, "engine/package/libhalo-engine.a", cwd=released_build())
+        run("meson", "install", "--no-rebuild", "--tags=devel", f"--destdir={kept}.new",
+            cwd=released_build())
+        os.rename(f"{kept}.new", kept)
+    return kept
+
+
 @functools.cache
 def released_package() -> pathlib.Path:
     """Today's packaging around the preceding release's programs. It is older than `package()`."""
