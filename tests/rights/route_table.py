@@ -61,14 +61,14 @@ TABLE: list[tuple[set[str], str]] = [
     (AUDITORS, "GET audit audit/sinks"),
     (ADMINS, """
         PUT,DELETE kinds/{kind}
-        GET streams streams/{name}/records transactions/{tx} replicas routes upgrade
+        GET streams streams/{name}/records transactions/{tx} replicas routes
         GET revocations service-tokens backlog
         POST revocations service-tokens/{id}/revoke devices/{id}/revoke users/{id}/revoke-sessions
         POST freeze toggles/{name}/propose budgets/{name}/correct recovery/dismiss"""),
     (ADMIN_PEOPLE, """
         GET users/erase/{id}
         POST users/erase users/erase/{id}/confirm
-        POST service-tokens recovery/apply recovery/save upgrade/finish"""),
+        POST service-tokens recovery/apply recovery/save"""),
     ({"operators-token"}, "POST login-links"),
 
     (FLAG_READERS, "POST /ofrep/v1/evaluate/flags /ofrep/v1/evaluate/flags/{key}"),
