@@ -107,7 +107,8 @@ executable('sum', 'a.cc', 'b.cc', 'main.cc', header, cpp_args: ['-include-pch', 
 
     def test_run_starts_the_server_with_all_its_guards(self):
         self.write("meson.build", self.project + "subdir('api/main')")
-        self.write("api/main/meson.build", "executable('halo-server', 'main.cc')")
+        self.write("api/main/meson.build",
+                   "executable('halo-server', 'main.cc', include_directories: '../..')")
         self.write("api/main/main.cc", "#include <cstdio>\n#include <cstdlib>\n"
                    'int main() { std::puts(std::getenv("HALO_MUTANT") ? "mutant" : "whole"); }\n')
         done = subprocess.run([self.tree / "dev", "run"], capture_output=True, text=True,

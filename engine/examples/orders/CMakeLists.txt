@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.18)
 project(orders CXX)
 
-find_package(halo-engine 0.6 CONFIG REQUIRED)
+find_package(halo-engine 0.7 CONFIG REQUIRED)
 find_package(Boost 1.81 CONFIG REQUIRED)
 find_path(FLATBUFFERS_INCLUDE_DIR flatbuffers/flatbuffers.h REQUIRED)
 find_program(FLATC flatc REQUIRED)

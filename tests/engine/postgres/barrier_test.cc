@@ -72,6 +72,17 @@ TEST_F(BarrierTest, MigrationStopsOlderReleasesButNotThePrecedingOne) {
   EXPECT_TRUE(older.Run(kAsPreceding + kOlderAppend).ok);
 }
 
+TEST_F(BarrierTest, TheAdviceToMigrateWarnsIfThatEndsTheWayBack) {
+  const auto advice = [this] {
+    return Open(support::Streams(), OptionsFor(url())).status().ToString();
+  };
+  const auto warns = testing::HasSubstr("locks 0.4.0 and older out");
+  EXPECT_THAT(advice(), warns);
+  ASSERT_OK(Migrate(OptionsFor(url())));
+  Run("delete from halo_schema_migrations where version = 8");
+  EXPECT_THAT(advice(), testing::AllOf(testing::HasSubstr("is behind"), testing::Not(warns)));
+}
+
 TEST_F(BarrierTest, MigrationWaitsForWhatAnOlderReleaseHasBegun) {
   for (const std::string& write : {kOlderAppend, kOlderBeat}) {
     UseCluster(support::SharedCluster(), kPrecedingSchema);
