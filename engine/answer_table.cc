@@ -6,7 +6,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 std::vector<KeptAnswer> AnswerTable::Find(std::span<const std::string> keys) const {
   std::vector<KeptAnswer> found;
@@ -68,4 +68,4 @@ std::size_t AnswerTable::Prune(Timestamp before, std::size_t limit) {
   return pruned;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -15,7 +15,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Some 200,000 answers of the usual size.
 inline constexpr std::size_t kMaxAnswerBytes = std::size_t{256} << 20;
@@ -66,4 +66,4 @@ constexpr Timestamp AnswersBefore(Timestamp now, Duration age) {
   return {now.micros - std::chrono::duration_cast<std::chrono::microseconds>(age).count()};
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

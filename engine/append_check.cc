@@ -9,7 +9,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 std::string Where(const Record& row) {
@@ -127,4 +127,4 @@ std::vector<StreamTail> EmptyTails(const Catalogue& catalogue) {
   return tails;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -9,7 +9,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // What a transaction wants to write.
 struct Appending {
@@ -36,4 +36,4 @@ std::vector<StreamTail> TailsAfter(const Catalogue& catalogue, std::vector<Strea
 // The tails of a journal without rows.
 std::vector<StreamTail> EmptyTails(const Catalogue& catalogue);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -41,7 +41,7 @@
   }                                                               \
   declaration = *std::move(name)
 
-namespace engine::inline halo::asio {
+namespace engine::asio::inline libhalo {
 namespace internal {
 
 using Awaitable = boost::asio::use_awaitable_t<>;
@@ -133,4 +133,4 @@ auto RunBlocking(Pool& pool, Function call, Token token = Token()) {
   return internal::Initiate<std::invoke_result_t<Function&>>(std::move(start), token);
 }
 
-}  // namespace engine::inline halo::asio
+}  // namespace engine::asio::inline libhalo

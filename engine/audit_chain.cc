@@ -12,7 +12,7 @@
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr std::size_t kHashDigits = 64;
@@ -220,4 +220,4 @@ std::string SealAuditEntry(const AuditDraft& draft, Position seq, Timestamp at,
   return EncodeAuditEntry(entry);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

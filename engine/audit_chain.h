@@ -17,7 +17,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // What a command says about itself; the rest of the entry is filled in under the lock.
 struct AuditDraft {
@@ -56,4 +56,4 @@ std::string SealAuditEntry(const AuditDraft& draft, Position seq, Timestamp at,
                            std::string_view previous_payload, std::span<const Record> covers,
                            const Catalogue& catalogue);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

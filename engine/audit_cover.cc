@@ -11,7 +11,7 @@
 #include "engine/base/check.h"
 #include "engine/base/sha256.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // A position as decimal digits without leading zeros, the whole of `text`.
@@ -101,4 +101,4 @@ absl::StatusOr<AuditCover> ParseCover(std::string_view text, const Catalogue& ca
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

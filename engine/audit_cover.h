@@ -19,7 +19,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 inline constexpr char kCoverRecordsDetail[] = "halo.records";
 inline constexpr char kCoverHashDetail[] = "halo.sha256";
@@ -46,4 +46,4 @@ std::string FormatCover(const AuditCover& cover, const Catalogue& catalogue);
 // stream that is not in the catalogue.
 absl::StatusOr<AuditCover> ParseCover(std::string_view text, const Catalogue& catalogue);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -9,7 +9,7 @@
 
 #include "engine/command.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // This detail of a late entry holds the time of the change.
 inline constexpr char kOwedSinceDetail[] = "owedSince";
@@ -32,4 +32,4 @@ class AuditDebts {
   virtual std::vector<Debt> Oldest(const View& view, std::size_t limit) const = 0;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

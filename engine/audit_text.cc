@@ -6,7 +6,7 @@
 
 #include "engine/base/bytes.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr std::string_view kReplacement = "\xEF\xBF\xBD";         // U+FFFD.
@@ -187,4 +187,4 @@ std::string_view AuditReader::ControlByte() {
   return {};
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

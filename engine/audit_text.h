@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // `text` with U+FFFD for each byte that belongs to no UTF-8 sequence.
 std::string ValidAuditText(std::string_view text);
@@ -38,4 +38,4 @@ class AuditReader {
   std::string_view rest_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -13,7 +13,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/lineage_writer.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr std::size_t kDebtsAtOnce = 1024;
@@ -450,4 +450,4 @@ std::vector<PendingCommand> Batch::TakeBackHeld() {
   return pending;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -17,7 +17,7 @@
 #include "engine/footprint.h"
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class LineageWriter;
 
@@ -192,4 +192,4 @@ class Batch {
   Tx tx_ = Tx::kBeforeFirst;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -23,7 +23,7 @@
 
 #include "engine/store.h"
 
-namespace engine::inline halo::beast {
+namespace engine::beast::inline libhalo {
 
 using Request = boost::beast::http::request<boost::beast::http::string_body>;
 using Response = boost::beast::http::response<boost::beast::http::string_body>;
@@ -134,4 +134,4 @@ inline boost::asio::awaitable<void> Serve(boost::asio::ip::tcp::acceptor accepto
   }
 }
 
-}  // namespace engine::inline halo::beast
+}  // namespace engine::beast::inline libhalo

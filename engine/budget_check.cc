@@ -6,7 +6,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 absl::Status CheckBudgetFields(std::initializer_list<std::string_view> names, Spend amount) {
@@ -79,4 +79,4 @@ std::string_view LastKeyOf(const BudgetRange& range) {
   return range.key.empty() ? greatest : range.key;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

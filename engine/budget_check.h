@@ -4,7 +4,7 @@
 
 #include "engine/budgets.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Checks the batch, merges the increments of each bucket, and sorts them into the order in which
 // every replica locks them.
@@ -19,4 +19,4 @@ std::vector<std::size_t> RefusingCounters(const BudgetReservation& reservation,
 // Returns the last key that the range selects. The first is `range.key`.
 std::string_view LastKeyOf(const BudgetRange& range);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

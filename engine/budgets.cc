@@ -4,7 +4,7 @@
 
 #include "engine/base/guard.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 std::int64_t CappedSum(std::int64_t a, std::int64_t b) {
@@ -49,4 +49,4 @@ Spend BudgetCounter::Spent() const {
   return sum;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -16,7 +16,7 @@
 
 #include "engine/base/deadline.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Budgets, keys and ids have 1 to this many bytes of any value.
 inline constexpr std::size_t kMaxBudgetNameBytes = 512;
@@ -118,4 +118,4 @@ class Budgets {
   }
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

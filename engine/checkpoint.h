@@ -11,7 +11,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // A place in one stream's history. The default one lies before the first record.
 class Checkpoint {
@@ -53,4 +53,4 @@ class MergedCheckpoint {
   std::map<StreamId, Checkpoint> streams_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

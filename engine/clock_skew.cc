@@ -4,7 +4,7 @@
 
 #include "engine/base/logging.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr double kMicros = 1e6;
@@ -34,4 +34,4 @@ std::optional<double> ClockSkew::seconds() const {
   return seconds_;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -13,7 +13,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class ClockSkew {
  public:
@@ -34,4 +34,4 @@ class ClockSkew {
   bool warned_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

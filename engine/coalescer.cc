@@ -12,7 +12,7 @@
 #include "engine/commit_times.h"
 #include "engine/history.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 void FlightLoop::Run(std::function<void()> task) const {
   if (run) {
     run(std::move(task));
@@ -381,4 +381,4 @@ absl::StatusOr<Coalescer::Landing> Coalescer::Fly(Handed handed) {
   return landing;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

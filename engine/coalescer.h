@@ -31,7 +31,7 @@
 #include "engine/journal.h"
 #include "engine/proof.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // What the coalescer uses of a server's event loop, one thread. What the loop never runs, because
 // it ends, is dropped.
@@ -174,4 +174,4 @@ class Coalescer {
   Thread thread_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

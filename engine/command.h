@@ -19,7 +19,7 @@
 #include "engine/journal.h"
 #include "engine/view.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // A record that a command wants to append; the committer fills in the rest.
 struct RecordDraft {
@@ -127,4 +127,4 @@ class Command {
   virtual void Finish(const CommandOutcome& outcome) = 0;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -7,7 +7,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/reason.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 CommandQueue::CommandQueue(std::size_t limit, std::size_t window)
     : limit_(limit), window_(window), watcher_("commit-deadline", [this] { WatchDeadlines(); }) {}
@@ -218,4 +218,4 @@ void CommandQueue::WatchDeadlines() {
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

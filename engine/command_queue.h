@@ -11,7 +11,7 @@
 #include "engine/base/thread.h"
 #include "engine/batch.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Thread-safe. Only the two Wait functions block, and nothing calls the store.
 class CommandQueue {
@@ -70,4 +70,4 @@ class CommandQueue {
   Thread watcher_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

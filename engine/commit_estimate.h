@@ -8,7 +8,7 @@
 
 #include "engine/base/clock.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // One thread has it. It never blocks.
 class CommitEstimate {
@@ -28,4 +28,4 @@ class CommitEstimate {
   std::size_t count_ = 0;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -8,7 +8,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using LastRows = std::map<StreamId, const Record*>;
@@ -73,4 +73,4 @@ absl::StatusOr<bool> HasCommitted(Journal& journal, const Appending& sent,
   return true;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

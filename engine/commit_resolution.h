@@ -9,7 +9,7 @@
 #include "engine/append_check.h"
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Returns true if `sent` is in the journal and as durable as an acknowledged commit, and false if
 // it is not there and never will be. `expires` is that of an optimistic transaction. Takes the
@@ -19,4 +19,4 @@ namespace engine::inline halo {
 absl::StatusOr<bool> HasCommitted(Journal& journal, const Appending& sent,
                                   std::optional<Timestamp> expires, Deadline deadline);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -2,7 +2,7 @@
 
 #include <bit>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr std::int64_t kMinutesKept = 60;
@@ -55,4 +55,4 @@ CommitTimes::Period CommitTimes::Summarize(const Histogram& histogram) {
   return period;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -9,7 +9,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Thread-safe; never blocks. `now` is on the boot clock.
 class CommitTimes {
@@ -36,4 +36,4 @@ class CommitTimes {
   std::map<std::int64_t, Histogram> minutes_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -18,7 +18,7 @@
 #include "engine/lineage_writer.h"
 #include "engine/rounds.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // Between two attempts to reach the store while an outcome is unknown.
@@ -591,4 +591,4 @@ void Committer::Settle(Batch batch, const LockedState& state, std::optional<Time
   batch.Finish(CommandOutcome::Kind::kUnknown, unknown);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

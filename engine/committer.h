@@ -56,7 +56,7 @@
 #include "engine/journal.h"
 #include "engine/proof.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class CommandQueue;
 class CommitEstimate;
@@ -188,4 +188,4 @@ class Committer {
   Thread thread_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

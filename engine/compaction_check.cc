@@ -6,7 +6,7 @@
 
 #include "engine/base/guard.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 absl::Status Refuse(const CompactionStep& step, std::string_view why) {
@@ -56,4 +56,4 @@ absl::Status RowsAreMissing(const CompactionStep& step, std::uint64_t found) {
       Raw(step.stream), step.remove.size(), Raw(step.to), found));
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -8,7 +8,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Judges `step` against the stream as it is.
 //
@@ -28,4 +28,4 @@ Floor FloorAfter(const CompactionStep& step, std::uint64_t rows, std::uint64_t s
 // kDataLoss: fewer rows were found than the step removes.
 absl::Status RowsAreMissing(const CompactionStep& step, std::uint64_t found);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -14,7 +14,7 @@
 #include "engine/base/status_message.h"
 #include "engine/row_damage.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 bool IsTombstone(const Record& row) {
@@ -241,4 +241,4 @@ absl::StatusOr<bool> Compactor::Step(StreamTail& tail, const Reach& reach,
   return true;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

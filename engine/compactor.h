@@ -23,7 +23,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // How long each stream keeps replaced records. A stream that is not in it keeps them for ever.
 using Retentions = std::map<StreamId, Duration>;
@@ -90,4 +90,4 @@ class Compactor {
   const CompactorOptions options_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -4,7 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr char kConflictUrl[] = "halo/version-conflict";
@@ -52,4 +52,4 @@ bool IsVersionConflict(const absl::Status& status) {
   return status.GetPayload(kConflictUrl).has_value();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -16,7 +16,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Of a document that is not there.
 inline constexpr Position kNoVersion = Position::kBeforeFirst;
@@ -43,4 +43,4 @@ std::string DocumentKey(const DocumentId& id);
 absl::Status VersionConflictError(const DocumentId& id, Position expected, Position found);
 bool IsVersionConflict(const absl::Status& status);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -7,7 +7,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // What is left of a time to live for stepping down: more than clocks drift apart in it, and than
@@ -285,4 +285,4 @@ bool Elector::RenewOnce(Term& term, Duration& next) {
   return true;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -29,7 +29,7 @@
 #include "engine/clock_skew.h"
 #include "engine/lease.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Thread-safe.
 class Term {
@@ -158,4 +158,4 @@ class Elector {
   Thread thread_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

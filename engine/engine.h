@@ -15,7 +15,7 @@
 #include "engine/presence.h"
 #include "engine/wake_up.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class Budgets;  // engine/budgets.h
 
@@ -70,4 +70,4 @@ class Engine {
   virtual std::string backend() const = 0;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -2,7 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr char kMark[] = "halo/fenced";
@@ -20,4 +20,4 @@ bool IsFenced(const absl::Status& status) {
   return status.GetPayload(kMark).has_value();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -15,7 +15,7 @@
 
 #include <absl/status/status.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 struct Fence {
   std::string lease;        // Its name.
@@ -32,4 +32,4 @@ absl::Status FencedError(const Fence& fence, std::string_view why);
 // Whether `status` came from FencedError. Goes by the mark, not by code or message.
 bool IsFenced(const absl::Status& status);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -6,7 +6,7 @@
 
 #include "engine/base/mutex.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // Where a writer waits for its command; shared, because the command may outlive the waiting.
@@ -82,4 +82,4 @@ FencedOutcome FencedWriter::Write(Body body, Deadline deadline) {
   return outcome;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

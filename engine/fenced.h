@@ -20,7 +20,7 @@
 #include "engine/committer.h"
 #include "engine/fence.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Shows that the caller is being judged in a term whose fence held under the lock. What may only be
 // proposed in a term takes one; nobody but a FencedCommand has any.
@@ -88,4 +88,4 @@ class FencedWriter {
   std::atomic<bool> ended_{false};
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

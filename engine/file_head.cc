@@ -5,7 +5,7 @@
 #include "engine/base/bytes.h"
 #include "engine/base/checksum.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 std::string FileHead(const FileFormat& format, std::size_t count) {
   std::string bytes(format.magic);
@@ -44,4 +44,4 @@ std::string_view FileBody(std::string_view bytes) {
   return bytes.substr(kFileHeadBytes, bytes.size() - kFileHeadBytes - kFileChecksumBytes);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -21,7 +21,7 @@
 
 #include <absl/status/status.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 inline constexpr std::size_t kFileHeadBytes = 16;
 inline constexpr std::size_t kFileChecksumBytes = 8;
@@ -49,4 +49,4 @@ std::uint32_t FileCount(std::string_view bytes);
 // What lies between head and checksum.
 std::string_view FileBody(std::string_view bytes);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -15,7 +15,7 @@
 
 #include "engine/table.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Verifies the record's payload as a buffer of the type Root. The result points into the record.
 // Fails with kInvalidArgument.
@@ -83,4 +83,4 @@ class FlatTable : public EventTable<State> {
   }
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

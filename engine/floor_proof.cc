@@ -5,7 +5,7 @@
 #include "engine/base/guard.h"
 #include "engine/row_damage.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 absl::Status FloorProof::Take(const Record& row, const StreamCursor& before) {
   if (row.position <= before.position) {
@@ -34,4 +34,4 @@ absl::Status FloorProof::Take(const Record& row, const StreamCursor& before) {
   return absl::OkStatus();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

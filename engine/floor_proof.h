@@ -12,7 +12,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // One thread; never blocks.
 class FloorProof {
@@ -37,4 +37,4 @@ class FloorProof {
   bool complete_ = false;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

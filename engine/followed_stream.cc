@@ -10,7 +10,7 @@
 #include "engine/base/status_message.h"
 #include "engine/row_damage.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 absl::Status CheckNextRow(const Record& record, const FollowedStream& followed, FloorProof* floor) {
@@ -116,4 +116,4 @@ FollowedStream* FindFollowed(std::vector<FollowedStream>& streams, StreamId stre
   return found == streams.end() ? nullptr : &*found;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

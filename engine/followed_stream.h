@@ -12,7 +12,7 @@
 #include "engine/projection.h"
 #include "engine/view.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // One thread at a time has it. It never blocks.
 struct FollowedStream {
@@ -49,4 +49,4 @@ struct FollowedStream {
 // Returns null if no element is that stream.
 FollowedStream* FindFollowed(std::vector<FollowedStream>& streams, StreamId stream);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

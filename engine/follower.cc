@@ -12,7 +12,7 @@
 #include "engine/followed_stream.h"
 #include "engine/stream_name.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 Follower::Follower(std::vector<std::unique_ptr<Projection>> projections)
     : streams_(FollowedStream::Of(std::move(projections))) {
@@ -311,4 +311,4 @@ void Follower::Publish() {
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

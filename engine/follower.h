@@ -35,7 +35,7 @@
 #include "engine/snapshot_format.h"
 #include "engine/view.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 struct FollowedStream;
 
@@ -215,4 +215,4 @@ class Follower {
   Catalogue catalogue_ ABSL_GUARDED_BY(published_mutex_);
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -12,7 +12,7 @@
 #include "engine/history.h"
 #include "engine/stream_loader.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // Brings `whole` to the cursor of `partial`, and fails with kDataLoss unless they agree there.
@@ -204,4 +204,4 @@ absl::StatusOr<ViewPtr> Follower::AwaitBackfill(Deadline deadline) const {
   return published_;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -8,7 +8,7 @@
 #include "engine/base/guard.h"
 #include "engine/follower.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 void Follower::KeepLostHistory(Keeper keep, std::vector<StreamId> withheld) {
   MutexLock lock(door_);
@@ -82,4 +82,4 @@ ViewPtr Follower::WithoutWithheld(const ViewPtr& view) const {
   return shown;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

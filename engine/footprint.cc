@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 bool Footprint::HasConflict() const {
   return changed_ != nullptr && changed_->Touch(*this);
@@ -23,4 +23,4 @@ void ChangedFacts::Add(const Footprint& footprint) {
   facts_.insert(footprint.writes().begin(), footprint.writes().end());
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class ChangedFacts;
 
@@ -51,4 +51,4 @@ class ChangedFacts {
   std::set<std::string, std::less<>> facts_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -11,7 +11,7 @@
 
 #include "engine/base/clock.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 struct JobHealth {
   std::string lease;
@@ -51,4 +51,4 @@ struct StoreHealth {
   std::vector<Clash> clashes = {};            // At most 100 of each index.
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -10,7 +10,7 @@
 #include "engine/base/reason.h"
 #include "engine/roster.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // Replicas are seldom at one position at the same moment; this many of our own are kept to compare
@@ -251,4 +251,4 @@ void Heartbeat::Object() {
   proof_.SetObjection(objection);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -24,7 +24,7 @@
 #include "engine/presence.h"
 #include "engine/proof.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class Roster;
 
@@ -109,4 +109,4 @@ class Heartbeat {
   Thread thread_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -11,7 +11,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/stream_name.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 std::atomic<std::uint64_t> changes = 0;
@@ -168,4 +168,4 @@ std::uint64_t HistoryChanges() {
   return changes.load(std::memory_order_relaxed);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

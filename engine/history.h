@@ -21,7 +21,7 @@
 #include "engine/follower.h"
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Reads the rows at all cursors in one query, and believes the life that answered. A stream whose
 // row is gone or has another digest has another history: that is logged as `history changed` with
@@ -46,4 +46,4 @@ void ReportHistoryChange(const std::string& stream, const StreamCursor& known,
 // How many streams were found with another history, in this process.
 std::uint64_t HistoryChanges();
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

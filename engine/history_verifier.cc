@@ -11,7 +11,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/row_damage.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr int kRowsAtOnce = 1000;
@@ -92,4 +92,4 @@ absl::Status HistoryVerifier::Check(const Record& row) {
   return absl::OkStatus();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -15,7 +15,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // One thread. Each step blocks on the store for one page.
 class HistoryVerifier {
@@ -44,4 +44,4 @@ class HistoryVerifier {
   std::uint64_t rows_ = 0;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

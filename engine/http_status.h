@@ -4,7 +4,7 @@
 
 #include <absl/status/status.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // After a 4xx or a 503 nothing was written. After a 504 the write may have committed, so the client
 // should repeat it only with a retry key.
@@ -39,4 +39,4 @@ inline unsigned HttpStatusOf(const absl::Status& status) {
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

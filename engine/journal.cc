@@ -7,7 +7,7 @@
 #include "engine/base/checksum.h"
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 namespace {
 
@@ -79,4 +79,4 @@ absl::StatusOr<std::vector<Record>> Journal::ReadKeyHistory(StreamId stream, Pos
   return rows;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -26,7 +26,7 @@
 #include "engine/base/payload.h"
 #include "engine/fence.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Numbers a stream in the catalogue; part of every row's checksum, so never reused. 0 is invalid.
 enum class StreamId : std::uint32_t { kInvalid = 0 };
@@ -467,4 +467,4 @@ class Journal {
   virtual absl::StatusOr<Floor> Compact(const CompactionStep& step, Deadline deadline) = 0;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,7 +5,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr Duration kMinTimeToLive = std::chrono::milliseconds(1);
@@ -45,4 +45,4 @@ absl::Status CheckCount(const std::string& key, Duration window, int limit) {
   return absl::OkStatus();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -20,7 +20,7 @@
 #include "engine/base/clock.h"
 #include "engine/base/deadline.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Limits that every backend enforces with kInvalidArgument before anything is written. Keys and
 // values are bytes: any bytes, compared as bytes. A key has at least one.
@@ -103,4 +103,4 @@ absl::Status CheckKey(const std::string& key);
 absl::Status CheckRow(const std::string& key, const std::string& value, TimeToLive ttl);
 absl::Status CheckCount(const std::string& key, Duration window, int limit);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

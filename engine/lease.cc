@@ -4,7 +4,7 @@
 
 #include "engine/base/guard.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr std::size_t kMaxNameBytes = 128;
@@ -45,4 +45,4 @@ std::uint64_t NextToken(std::uint64_t last, std::uint64_t epoch, Timestamp now) 
   return GUARD("lease.token-rises", last < least) ? least : last + 1;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

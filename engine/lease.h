@@ -20,7 +20,7 @@
 #include "engine/base/deadline.h"
 #include "engine/fence.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // What the store said about a lease.
 struct LeaseAnswer {
@@ -73,4 +73,4 @@ inline constexpr int kTokenEpochBits = 32;
 inline constexpr std::int64_t kTokenTimeOrigin = 1'704'067'200'000'000;  // 2024-01-01, micros.
 std::uint64_t NextToken(std::uint64_t last, std::uint64_t epoch, Timestamp now);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

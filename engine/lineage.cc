@@ -10,7 +10,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 std::string SavedBytesOf(const Branch& branch) {
@@ -114,4 +114,4 @@ Fork FindFork(const View& one, const View& other, StreamId lineage_stream) {
   return {GUARD("lineage.older-release", is_marked) ? latest : shared.tx, latest};
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -13,7 +13,7 @@
 
 #include "engine/view.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // The Branch::finished_level of every new record.
 inline constexpr std::uint32_t kLineageLevel = 3;
@@ -64,4 +64,4 @@ struct Fork {
 };
 Fork FindFork(const View& one, const View& other, StreamId lineage_stream);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,7 +5,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/random.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 bool LineageWriter::IsDue(const Proposal& proposal, const View& view,
                           const LockedState& state) const {
@@ -55,4 +55,4 @@ void LineageWriter::NoteCommit(std::span<const Record> rows) {
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

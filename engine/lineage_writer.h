@@ -8,7 +8,7 @@
 #include "engine/command.h"
 #include "engine/lineage.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 struct LineageOptions {
   LineageFormat format;
@@ -42,4 +42,4 @@ class LineageWriter {
   std::optional<Period> committed_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

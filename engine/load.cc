@@ -1,6 +1,6 @@
 #include "engine/load.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 std::string SideTable::ColumnList() const {
   std::string list;
@@ -46,4 +46,4 @@ absl::Status TargetNotEmptyError(const std::string& detail) {
   return absl::AlreadyExistsError("target database is not empty: " + detail);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

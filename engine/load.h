@@ -6,7 +6,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // A table beside the journal, which has the same name and columns on every backend.
 struct SideTable {
@@ -65,4 +65,4 @@ class Loader : public LoadSink {
 // Returns kAlreadyExists.
 absl::Status TargetNotEmptyError(const std::string& detail);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 absl::StatusOr<Life> LocalPresence::NoteLife(Deadline /*deadline*/) {
   return life_;
@@ -28,4 +28,4 @@ absl::StatusOr<Pulse> LocalPresence::Beat(const Replica& self, Deadline deadline
   return pulse;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -11,7 +11,7 @@
 #include "engine/base/mutex.h"
 #include "engine/presence.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class LocalPresence final : public Presence {
  public:
@@ -29,4 +29,4 @@ class LocalPresence final : public Presence {
   std::map<std::string, Replica> replicas_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

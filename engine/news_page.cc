@@ -5,7 +5,7 @@
 
 #include "engine/base/guard.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 NewsPage::NewsPage(Cursors after, std::size_t page_bytes) : page_bytes_(page_bytes) {
   news_.after = std::move(after);
@@ -35,4 +35,4 @@ News NewsPage::Finish() && {
   return std::move(news_);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

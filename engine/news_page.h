@@ -11,7 +11,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class NewsPage {
  public:
@@ -37,4 +37,4 @@ class NewsPage {
   std::optional<Tx> first_left_out_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

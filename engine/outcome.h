@@ -11,7 +11,7 @@
 
 #include "engine/table.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // The records to commit together, and the value that the caller gets once they have committed.
 template <class Result>
@@ -71,4 +71,4 @@ struct ResultCodec<Result> {
   }
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -10,7 +10,7 @@
 
 #include "engine/store.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Immutable and cheap to copy. It has no threads, and needs the database only in Open.
 class PastStore {
@@ -49,4 +49,4 @@ class PastStore {
   std::shared_ptr<const Replayed> replayed_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -16,7 +16,7 @@
 #include "engine/base/deadline.h"
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Whoever was silent for longer is forgotten.
 inline constexpr Duration kPresenceTime = std::chrono::minutes(1);
@@ -74,4 +74,4 @@ class Presence {
   virtual absl::StatusOr<Pulse> Beat(const Replica& self, Deadline deadline) = 0;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

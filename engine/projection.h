@@ -15,7 +15,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // A saved state is a sequence of parts, each as large as one record at most, and a little.
 inline constexpr std::size_t kMaxStatePartBytes = kMaxRecordBytes + 4096;
@@ -91,4 +91,4 @@ inline std::unique_ptr<Projection> ProjectionImage::Fork() const {
   return nullptr;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

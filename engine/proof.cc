@@ -6,7 +6,7 @@
 #include "engine/base/reason.h"
 #include "engine/base/status_message.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // A heartbeat that is under way when a reader asks has ended by then.
@@ -110,4 +110,4 @@ std::optional<Duration> Proof::Age() const {
   return origin_.has_value() ? std::optional(clock_.SinceBoot() - sent_) : std::nullopt;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -18,7 +18,7 @@
 #include "engine/base/mutex.h"
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Thread-safe. Never blocks.
 class Proof {
@@ -73,4 +73,4 @@ class Proof {
   std::vector<Waiting> waiting_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -18,7 +18,7 @@
 
 #include "engine/table.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // A function that chooses keys returns one of these types, or a StatusOr of it. An empty text is no
 // key, and a repeated key counts once.
@@ -109,4 +109,4 @@ class DerivedTable : public Table<State> {
   }
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

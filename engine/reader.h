@@ -15,7 +15,7 @@
 #include "engine/read_models.h"
 #include "engine/table.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // The keys that Reader::Scan visits, in byte order. An empty text sets no bound.
 struct Range {
@@ -147,4 +147,4 @@ class Reader {
   }
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,7 +5,7 @@
 
 #include "engine/base/logging.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 Rebuilder::Rebuilder(Journal& journal, Follower& follower, RebuilderOptions options, Random& random)
     : journal_(journal), follower_(follower), options_(std::move(options)), random_(random) {
@@ -84,4 +84,4 @@ void Rebuilder::RebuildUntilStopped() {
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

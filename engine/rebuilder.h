@@ -18,7 +18,7 @@
 #include "engine/follower.h"
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 struct RebuilderOptions {
   // A rebuild starts after up to this long.
@@ -67,4 +67,4 @@ class Rebuilder {
   Thread backfill_thread_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

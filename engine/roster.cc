@@ -6,7 +6,7 @@
 #include "engine/base/guard.h"
 #include "engine/elector.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 std::vector<Roster::Member> Roster::Heard::Members() const {
   std::vector<Member> members;
@@ -62,4 +62,4 @@ std::shared_ptr<const Roster::Heard> Roster::heard() const {
   return heard_;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -11,7 +11,7 @@
 #include "engine/base/mutex.h"
 #include "engine/presence.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class Term;
 
@@ -55,4 +55,4 @@ class Roster {
   std::shared_ptr<const Heard> heard_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -6,7 +6,7 @@
 #include "engine/base/guard.h"
 #include "engine/uncommitted_view.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // Each round looks at every command that waits for one, so their cost is quadratic.
@@ -44,4 +44,4 @@ std::size_t JudgeLaterRounds(std::deque<PendingCommand>& deferred, const View& v
   return std::erase_if(deferred, [](const auto& pending) { return pending.command == nullptr; });
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

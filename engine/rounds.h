@@ -7,11 +7,11 @@
 
 #include "engine/batch.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Removes the commands that later rounds have judged, and returns their number. It judges none
 // after `end`. Never blocks.
 std::size_t JudgeLaterRounds(std::deque<PendingCommand>& deferred, const View& view,
                              const LockedState& state, Deadline end, Batch& batch);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

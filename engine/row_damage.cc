@@ -4,7 +4,7 @@
 
 #include "engine/base/guard.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr char kPositionPayload[] = "halo/position";
@@ -59,4 +59,4 @@ absl::Status CheckFollows(const Record& row, Position before, Digest digest) {
   return absl::OkStatus();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

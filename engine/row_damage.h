@@ -10,7 +10,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // kDataLoss with the row's stream and position.
 absl::Status Damage(const Record& row, std::string_view what);
@@ -24,4 +24,4 @@ std::optional<Position> DamagedPositionOf(const absl::Status& status);
 // Fails with Damage unless `row` is sound and is the next one after the row at `before`.
 absl::Status CheckFollows(const Record& row, Position before, Digest digest);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

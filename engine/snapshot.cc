@@ -19,7 +19,7 @@
 #include "engine/snapshot_writer.h"
 #include "engine/stream_name.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr std::string_view kAsideSuffix = ".tmp";
@@ -461,4 +461,4 @@ absl::StatusOr<std::optional<Fd>> OpenIfSnapshot(const std::string& path) {
   return std::optional<Fd>(std::move(file));
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -31,7 +31,7 @@
 #include "engine/snapshot_format.h"
 #include "engine/view.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Thread-compatible. Calls block on the disk.
 class SnapshotDirectory {
@@ -122,4 +122,4 @@ absl::StatusOr<SnapshotHeader> LoadSnapshot(int fd, Follower& follower);
 // Fails with kUnavailable.
 absl::StatusOr<std::optional<Fd>> OpenIfSnapshot(const std::string& path);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -11,7 +11,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/file_head.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr FileFormat kFormat{.magic = kSnapshotMagic, .version = 1, .name = "the snapshot"};
@@ -192,4 +192,4 @@ absl::Status SnapshotReader::Finish() {
   return size == offset_ ? absl::OkStatus() : Damage("something follows its end");
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -18,7 +18,7 @@
 #include "engine/journal.h"
 #include "engine/projection.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // The first bytes of a snapshot file.
 inline constexpr std::string_view kSnapshotMagic = "HALOSNAP";
@@ -97,4 +97,4 @@ class SnapshotReader {
   std::optional<Block> block_;  // Read and not yet handed over.
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -3,7 +3,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/snapshot_format.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 absl::Status WriteSnapshot(const View& view, const SnapshotSink& sink) {
   SnapshotHeader header{.tx = view.tx, .streams = {}};
@@ -23,4 +23,4 @@ absl::Status WriteSnapshot(const View& view, const SnapshotSink& sink) {
   return sink(encoder.Finish());
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -7,7 +7,7 @@
 
 #include "engine/view.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 using SnapshotSink = std::function<absl::Status(std::string_view bytes)>;
 
@@ -15,4 +15,4 @@ using SnapshotSink = std::function<absl::Status(std::string_view bytes)>;
 // withheld is written as of its position. Blocks and fails as `sink` does.
 absl::Status WriteSnapshot(const View& view, const SnapshotSink& sink);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -8,7 +8,7 @@
 
 #include <absl/status/statusor.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 using SqlRow = std::vector<std::string>;
 
@@ -23,4 +23,4 @@ class SqlTransaction {
   virtual absl::Status Commit() = 0;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

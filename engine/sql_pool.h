@@ -14,7 +14,7 @@
 
 #include "engine/base/deadline.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 struct SqlQuery {
   // The SQL must cast these to `text` or `bytea`, `int8`, `timestamptz` and `text[]`.
@@ -54,4 +54,4 @@ class SqlPool {
   virtual ResultOr WriteUrgent(const std::vector<SqlQuery>& queries, Deadline deadline) = 0;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -9,7 +9,7 @@
 #include "engine/base/deadline.h"
 #include "engine/sql.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Parameters and columns must have the type `text`. A null reads as the empty text.
 struct SqlStep {
@@ -32,4 +32,4 @@ class SqlSession {
 using SqlConnector = std::function<absl::StatusOr<std::unique_ptr<SqlSession>>(
     const std::function<bool()>& is_wanted)>;
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

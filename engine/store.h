@@ -37,7 +37,7 @@
 #include "engine/table.h"
 #include "engine/view.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // These three are private to Halo.
 class Runtime;
@@ -372,4 +372,4 @@ class Store {
   const std::shared_ptr<StoreCore> core_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -9,7 +9,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/stream_name.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 std::uint64_t CountRows(Position after, Position end, const Floor& floor) {
@@ -308,4 +308,4 @@ absl::Status StreamLoader::EndCheckpoints() {
   return are_proved ? absl::OkStatus() : absl::AbortedError("a checkpoint was refused");
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

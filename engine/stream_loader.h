@@ -11,7 +11,7 @@
 #include "engine/followed_stream.h"
 #include "engine/follower.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 struct ReplayOptions {
   Deadline deadline;
@@ -62,4 +62,4 @@ class StreamLoader {
   std::vector<Loading> loading_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -7,7 +7,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Returns the stream's name, or its number if the catalogue lacks it.
 inline std::string NameInCatalogue(const Catalogue& catalogue, StreamId stream) {
@@ -15,4 +15,4 @@ inline std::string NameInCatalogue(const Catalogue& catalogue, StreamId stream) 
   return spec == catalogue.end() ? std::to_string(Raw(stream)) : spec->name;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -12,7 +12,7 @@
 #include "engine/checkpoint.h"
 #include "engine/table.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class Store;
 class StoreCore;
@@ -68,4 +68,4 @@ class Subscription {
   Checkpoint checkpoint_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -27,7 +27,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Any of the three kinds, or a read model (engine/read_models.h), without the type of its state.
 class Stream {
@@ -210,4 +210,4 @@ class EventLog : public Stream {
   Change Append(std::string event) const { return {*this, "", std::move(event)}; }
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

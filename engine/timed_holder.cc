@@ -3,7 +3,7 @@
 #include <charconv>
 #include <cstdint>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr std::string_view kTimedHolderPrefix = "halo-ttl-ms=";
@@ -26,4 +26,4 @@ std::optional<std::chrono::milliseconds> TimeToLiveOf(std::string_view holder) {
   return std::chrono::milliseconds(ttl_ms);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -11,7 +11,7 @@
 #include <string>
 #include <string_view>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // The SQL of Postgres reads this form too.
 std::string TimedHolder(std::chrono::milliseconds ttl, const std::string& id);
@@ -19,4 +19,4 @@ std::string TimedHolder(std::chrono::milliseconds ttl, const std::string& id);
 // Returns nothing for any other holder.
 std::optional<std::chrono::milliseconds> TimeToLiveOf(std::string_view holder);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

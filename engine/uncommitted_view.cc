@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 bool UncommittedView::Advance(std::span<const Record> rows) {
   for (const Record& row : rows.subspan(std::exchange(folded_, rows.size()))) {
@@ -32,4 +32,4 @@ bool UncommittedView::Advance(std::span<const Record> rows) {
   return true;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -6,7 +6,7 @@
 
 #include "engine/view.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // One thread; never blocks.
 class UncommittedView {
@@ -25,4 +25,4 @@ class UncommittedView {
   std::size_t folded_ = 0;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,7 +5,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/reason.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 const StreamView* View::Find(StreamId stream) const {
   const auto found =
@@ -46,4 +46,4 @@ absl::Status BackfillError() {
                     absl::UnavailableError(std::string(Sentence(Reason::kBackfill))));
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

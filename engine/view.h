@@ -18,7 +18,7 @@
 #include "engine/journal.h"
 #include "engine/projection.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Weakest first. docs/architecture.md, "The path of a read".
 enum class Freshness {
@@ -114,4 +114,4 @@ class FreshView {
   ViewPtr view_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

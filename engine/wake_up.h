@@ -5,7 +5,7 @@
 
 #include <functional>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // The backend calls both functions on threads of its own, possibly at once. Neither may block.
 struct WakeUpTarget {
@@ -22,4 +22,4 @@ class WakeUpSubscription {
   virtual ~WakeUpSubscription() = default;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,4 +5,4 @@ released_migrations = files('0001_init.sql', '0002_coordination.sql', '0003_budg
 embedded_migrations = custom_target('embedded_migrations',
   output: 'embedded_migrations.h',
   input: released_migrations,
-  command: [python, embed, '@OUTPUT@', 'engine::inline halo::migrations', '@INPUT@'])
+  command: [python, embed, '@OUTPUT@', 'engine::migrations::inline libhalo', '@INPUT@'])

@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <cstdint>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Returns the pause that follows `last`, which is zero before the first one.
 template <typename Pause>
@@ -26,4 +26,4 @@ constexpr Pause NthPause(std::int64_t failures, Pause first, Pause longest) {
   return pause;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

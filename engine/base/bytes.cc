@@ -3,7 +3,7 @@
 #include <bit>
 #include <cstring>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 static_assert(std::endian::native == std::endian::little, "integers are copied as they lie");
@@ -152,4 +152,4 @@ bool IsUtf8(std::string_view text) {
   return true;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

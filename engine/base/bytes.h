@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 void AppendU8(std::uint8_t value, std::string& out);
 void AppendU16(std::uint16_t value, std::string& out);
@@ -34,4 +34,4 @@ std::optional<std::string> FromHex(std::string_view text);
 std::size_t Utf8SequenceLength(std::string_view text);
 bool IsUtf8(std::string_view text);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

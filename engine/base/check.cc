@@ -3,7 +3,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 void CheckFailed(const char* condition, const char* file, int line) {
   std::fprintf(stderr,
@@ -12,4 +12,4 @@ void CheckFailed(const char* condition, const char* file, int line) {
   std::abort();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -4,11 +4,11 @@
 
 #pragma once
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 [[noreturn]] void CheckFailed(const char* condition, const char* file, int line);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo
 
 #define ENGINE_CHECK(condition) \
   ((condition) ? static_cast<void>(0) : ::engine::CheckFailed(#condition, __FILE__, __LINE__))

@@ -5,10 +5,10 @@
 #include <xxh_x86dispatch.h>  // It picks the processor's widest vectors.
 #endif
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 std::uint64_t Checksum64(std::string_view bytes) {
   return XXH3_64bits(bytes.data(), bytes.size());
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <string_view>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 std::uint64_t Checksum64(std::string_view bytes);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -10,7 +10,7 @@
 
 #include "engine/base/text.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 class MachineClock final : public Clock {
@@ -147,4 +147,4 @@ std::optional<Timestamp> ParseTimestamp(std::string_view text) {
   return Timestamp{std::clamp(absl::ToUnixMicros(time), kFirst, kLast)};
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

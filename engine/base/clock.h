@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 using Duration = std::chrono::nanoseconds;
 
@@ -46,4 +46,4 @@ class Clock {
 // The machine's clocks. The object lives for ever.
 const Clock& SystemClock();
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

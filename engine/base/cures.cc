@@ -2,7 +2,7 @@
 
 #include <atomic>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr Cures kLibraryCures = {.migrate = "`engine::postgres::Migrate(options)`",
@@ -33,4 +33,4 @@ void UseCommandLineCures() {
   cures_of_program = &kCommandLineCures;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,7 +5,7 @@
 
 #include <string_view>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 struct Cures {
   // A message says to run these.
@@ -25,4 +25,4 @@ const Cures& CuresOfProgram();
 // The main files of Halo's programs call this.
 void UseCommandLineCures();
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -10,7 +10,7 @@
 
 #include "engine/base/clock.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class Deadline {
  public:
@@ -41,4 +41,4 @@ class Deadline {
   Duration at_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

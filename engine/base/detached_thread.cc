@@ -5,7 +5,7 @@
 
 #include <pthread.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 void RunDetached(std::string name, std::function<void()> body) {
   std::thread([name = std::move(name), body = std::move(body)] {
@@ -14,4 +14,4 @@ void RunDetached(std::string name, std::function<void()> body) {
   }).detach();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -6,10 +6,10 @@
 #include <functional>
 #include <string>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // `name` is as for Thread. `body` may still run while the process exits, so it must own all that it
 // uses, and must not log.
 void RunDetached(std::string name, std::function<void()> body);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -15,7 +15,7 @@
 
 #include "engine/base/reason.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 int Disk::Create(int directory, const std::string& name) {
   return openat(directory, name.c_str(), O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
@@ -140,4 +140,4 @@ absl::StatusOr<std::vector<std::string>> NamesIn(int directory, const std::strin
   return names;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -15,7 +15,7 @@
 #include <absl/status/statusor.h>
 #include <sys/types.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Each as the system call it is named for: -1 and errno on failure.
 class Disk {
@@ -74,4 +74,4 @@ absl::StatusOr<std::uint64_t> FileSize(int fd);
 // Fails with kUnavailable.
 absl::StatusOr<std::vector<std::string>> NamesIn(int directory, const std::string& path);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -15,7 +15,7 @@
 
 #include "engine/base/guard.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Returns how many places there are beyond `limit`.
 constexpr std::size_t ReserveOf(std::size_t limit) {
@@ -129,4 +129,4 @@ class FairQueue {
   std::size_t size_ = 0;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <string_view>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 bool GuardRemoved(const char* id) {
 #if HALO_MUTANTS
@@ -15,4 +15,4 @@ bool GuardRemoved(const char* id) {
 #endif
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

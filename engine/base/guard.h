@@ -20,12 +20,12 @@
 
 #pragma once
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Whether the guard `id` is taken out in this process. False in builds without mutants.
 bool GuardRemoved(const char* id);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo
 
 #if HALO_MUTANTS
 #define GUARD(id, condition)                                      \

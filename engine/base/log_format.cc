@@ -10,7 +10,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/text.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // Formats are kept for good, so that a line needs no lock to read the one that holds.
@@ -150,4 +150,4 @@ std::string FormatLogLine(Severity severity, std::string_view message,
   return (format.is_text ? TextLine : JsonLine)(format, severity, message, fields);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -14,7 +14,7 @@
 
 #include "engine/base/logging.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Stands where a secret was.
 inline constexpr std::string_view kRedacted = "***REDACTED***";
@@ -53,4 +53,4 @@ bool IsLogged(Severity severity);
 // Whether `name` contains one of `words` (in lower case), whatever the case of its letters.
 bool ContainsWord(std::string_view name, std::span<const std::string> words);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

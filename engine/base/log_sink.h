@@ -5,7 +5,7 @@
 #include <functional>
 #include <string_view>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 enum class Severity { kDebug, kInfo, kWarning, kError };
 
@@ -16,4 +16,4 @@ void SetLogLevel(Severity severity);
 // An empty function restores standard error. REQUIRES: `sink` is thread-safe.
 void SetLogSink(std::function<void(Severity, std::string_view line)> sink);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

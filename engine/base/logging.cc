@@ -8,7 +8,7 @@
 #include "engine/base/log_format.h"
 #include "engine/base/mutex.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using Sink = std::function<void(Severity, std::string_view)>;
@@ -75,4 +75,4 @@ void SetLogSink(std::function<void(Severity, std::string_view)> sink) {
   GlobalSink().sink = std::move(shared);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -19,7 +19,7 @@
 #include "engine/base/json/text.h"
 #include "engine/base/log_sink.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 struct LogField {
   std::string_view key;
@@ -39,4 +39,4 @@ struct LogField {
 
 void Log(Severity severity, std::string_view message, std::initializer_list<LogField> fields = {});
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -1,6 +1,6 @@
 #include "engine/base/mutex.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 void CondVar::Wait(Mutex& mutex) {
   std::unique_lock<std::mutex> held(mutex.mutex_, std::adopt_lock);
@@ -20,4 +20,4 @@ bool CondVar::WaitUntil(Mutex& mutex, Deadline deadline) {
   return in_time;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -14,7 +14,7 @@
 
 #include "engine/base/deadline.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class CondVar;
 
@@ -68,4 +68,4 @@ class CondVar {
   std::condition_variable condition_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -12,7 +12,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 void LeaveToOwner(const std::string& path) {
   if (GUARD("owner.leave", geteuid() != 0)) {
@@ -36,4 +36,4 @@ void LeaveToOwner(const std::string& path) {
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -11,7 +11,7 @@
 #include <memory>
 #include <string_view>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class Payload {
  public:
@@ -33,4 +33,4 @@ class Payload {
   std::size_t size_ = 0;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 struct PercentDecoded {
   std::string bytes;
@@ -32,4 +32,4 @@ inline PercentDecoded DecodePercents(std::string_view text, char plus = '+') {
   return out;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -26,7 +26,7 @@
 #include "engine/base/persistent_tree_nodes.h"
 #include "engine/base/tree_snapshot.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // The state that is being built. One thread; never blocks.
 //
@@ -258,4 +258,4 @@ class PersistentTree {
   std::uint64_t edit_ = 0;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -18,7 +18,7 @@
 #include <cstdint>
 #include <utility>
 
-namespace engine::inline halo::persistent_tree_internal {
+namespace engine::persistent_tree_internal::inline libhalo {
 
 // A vector that lives inside its node. Unused places hold T{}, so that they own nothing.
 template <typename T, std::size_t kCapacity>
@@ -211,4 +211,4 @@ struct Search {
   }
 };
 
-}  // namespace engine::inline halo::persistent_tree_internal
+}  // namespace engine::persistent_tree_internal::inline libhalo

@@ -7,7 +7,7 @@
 #include "engine/base/bytes.h"
 #include "engine/base/check.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 class MachineRandom final : public Random {
@@ -61,4 +61,4 @@ std::string NewUuidV7(Timestamp now, Random& random) {
   return text;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

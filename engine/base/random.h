@@ -7,7 +7,7 @@
 
 #include "engine/base/clock.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Thread-safe; never blocks after start-up.
 class Random {
@@ -27,4 +27,4 @@ Random& SystemRandom();
 // random bits. Sorts by time of making to the millisecond.
 std::string NewUuidV7(Timestamp now, Random& random);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr char kPayload[] = "halo/reason";
@@ -74,4 +74,4 @@ absl::Status WithReasonOf(const absl::Status& from, absl::Status status) {
   return WithReason(ReasonOf(from), std::move(status));
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

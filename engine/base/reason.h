@@ -9,7 +9,7 @@
 
 #include <absl/status/status.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 enum class Reason {
   kNone,         // Not known, or none of these.
@@ -41,4 +41,4 @@ std::string_view Sentence(Reason reason);
 // As RETURN_IF_ERROR keeps a reason, so does this for a status that is worded anew.
 absl::Status WithReasonOf(const absl::Status& from, absl::Status status);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

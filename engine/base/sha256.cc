@@ -5,7 +5,7 @@
 
 #include "engine/base/check.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // Fetching an algorithm looks it up by name in every provider, which costs more than hashing a
@@ -54,4 +54,4 @@ std::string HmacSha256(std::string_view key, std::string_view text) {
   return mac;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -8,7 +8,7 @@
 
 struct evp_md_ctx_st;
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // One running hash. One thread; never blocks.
 class Sha256 {
@@ -32,4 +32,4 @@ std::string Sha256Of(std::string_view bytes);
 // Returns the 32 bytes of the HMAC (RFC 2104). Thread-safe.
 std::string HmacSha256(std::string_view key, std::string_view text);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

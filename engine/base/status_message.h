@@ -6,10 +6,10 @@
 
 #include <absl/status/status.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 inline std::string MessageOf(const absl::Status& status) {
   return {status.message().data(), status.message().size()};
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 inline bool IsDigit(char c) {
   return c >= '0' && c <= '9';
@@ -32,4 +32,4 @@ inline std::string LowerCase(std::string_view text) {
   return lower;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,7 +5,7 @@
 #include <pthread.h>
 #include <sys/resource.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 Thread::Thread(std::string name, std::function<void()> body)
     : thread_([name = std::move(name), body = std::move(body)] {
@@ -26,4 +26,4 @@ void GiveWay() {
   setpriority(PRIO_PROCESS, 0, kLow);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

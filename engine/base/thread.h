@@ -8,7 +8,7 @@
 #include <string>
 #include <thread>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Joined on destruction: make sure its body ends (close the queue it waits on) before that.
 class Thread {
@@ -37,4 +37,4 @@ class Thread {
 // far as the system goes along. Cannot be taken back.
 void GiveWay();
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

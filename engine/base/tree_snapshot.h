@@ -7,7 +7,7 @@
 
 #include "engine/base/persistent_tree_nodes.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // With its header, a node then just fits a size class of the allocator. With 32 it just misses one.
 inline constexpr std::size_t kTreeNodeCapacity = 30;
@@ -169,4 +169,4 @@ class TreeSnapshot {
   [[no_unique_address]] Less less_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

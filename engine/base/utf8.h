@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 inline bool IsUtf8Continuation(char byte) {
   return (static_cast<unsigned char>(byte) & 0xC0) == 0x80;
@@ -33,4 +33,4 @@ inline void AppendUtf8(std::uint32_t code, std::string& out) {
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -17,7 +17,7 @@
 #include "engine/sqlite/schema.h"
 #include "engine/sqlite/stream_reader.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 
 absl::StatusOr<std::vector<StreamTail>> CopyAndVerify(sqlite::Connection& source,
                                                       const std::string& path) {
@@ -75,4 +75,4 @@ absl::Status CheckPages(const std::string& dir) {
   return sqlite::CheckPages(*snapshot);
 }
 
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

@@ -4,9 +4,9 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 
 // Fails as OpenReadOnly does, but leaves it to the next Open to report a restore.
 absl::StatusOr<Catalogue> ReadCatalogue(const std::string& dir);
 
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

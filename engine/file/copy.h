@@ -8,7 +8,7 @@
 #include "engine/journal.h"
 #include "engine/sqlite/connection.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 
 // Fills the empty file `path` with a durable copy that has no write-ahead log, checks every page,
 // row and digest of it, and returns where its streams end.
@@ -18,4 +18,4 @@ absl::StatusOr<std::vector<StreamTail>> CopyAndVerify(sqlite::Connection& source
 // Whether two open files belong to the same user.
 bool HaveOneOwner(int first, int second);
 
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

@@ -14,11 +14,11 @@
 #include "engine/base/clock.h"
 #include "engine/engine.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 class Disk;
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 
 struct Options {
   // The data directory. Made when missing, parents included; its mode is kept at 0700 and that of
@@ -73,4 +73,4 @@ absl::StatusOr<std::vector<StreamTail>> Backup(const std::string& dir, const std
 // Reads every page of the store, also those that hold no records. Fails as OpenReadOnly does.
 absl::Status CheckPages(const std::string& dir);
 
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

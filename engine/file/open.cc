@@ -23,7 +23,7 @@
 #include "engine/sqlite/state_rows.h"
 #include "engine/sqlite/wal_reset.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 namespace {
 
 // A read-only engine has neither `vfs` nor `mark`.
@@ -163,4 +163,4 @@ absl::StatusOr<Catalogue> ReadCatalogue(const std::string& dir) {
   return sqlite::ReadCatalogue(*snapshot);
 }
 
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

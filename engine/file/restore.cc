@@ -16,7 +16,7 @@
 #include "engine/sqlite/schema.h"
 #include "engine/sqlite/stream_reader.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 namespace {
 
 absl::StatusOr<std::unique_ptr<sqlite::Connection>> OpenBackup(const std::string& path) {
@@ -181,4 +181,4 @@ absl::StatusOr<Restored> RestoreBackup(const RestoreOptions& options) {
   return restored;
 }
 
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

@@ -11,7 +11,7 @@
 #include "engine/base/disk.h"
 #include "engine/journal.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 
 struct BackupRows {
   std::vector<StreamTail> tails;
@@ -49,4 +49,4 @@ struct Restored {
 //   kInternal            a sync failed; only then may the store have been replaced
 absl::StatusOr<Restored> RestoreBackup(const RestoreOptions& options);
 
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

@@ -7,7 +7,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/budget_check.h"
 
-namespace engine::inline halo::memory {
+namespace engine::memory::inline libhalo {
 namespace {
 
 class MemoryBudgets final : public Budgets {
@@ -138,4 +138,4 @@ std::unique_ptr<Budgets> MakeBudgets(const Clock& clock) {
   return std::make_unique<MemoryBudgets>(clock);
 }
 
-}  // namespace engine::inline halo::memory
+}  // namespace engine::memory::inline libhalo

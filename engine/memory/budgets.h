@@ -6,8 +6,8 @@
 
 #include "engine/budgets.h"
 
-namespace engine::inline halo::memory {
+namespace engine::memory::inline libhalo {
 
 std::unique_ptr<Budgets> MakeBudgets(const Clock& clock);
 
-}  // namespace engine::inline halo::memory
+}  // namespace engine::memory::inline libhalo

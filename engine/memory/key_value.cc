@@ -8,7 +8,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo::memory {
+namespace engine::memory::inline libhalo {
 namespace {
 
 RowKey KeyOf(const std::string& key) {
@@ -162,4 +162,4 @@ absl::StatusOr<int> RowKeyValue::Sweep(int limit, Deadline deadline) {
   return rows_.Sweep(limit, deadline);
 }
 
-}  // namespace engine::inline halo::memory
+}  // namespace engine::memory::inline libhalo

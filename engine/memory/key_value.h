@@ -7,7 +7,7 @@
 #include "engine/key_value.h"
 #include "engine/memory/rows.h"
 
-namespace engine::inline halo::memory {
+namespace engine::memory::inline libhalo {
 
 class RowKeyValue final : public KeyValue {
  public:
@@ -33,4 +33,4 @@ class RowKeyValue final : public KeyValue {
   Rows& rows_;
 };
 
-}  // namespace engine::inline halo::memory
+}  // namespace engine::memory::inline libhalo

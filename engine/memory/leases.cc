@@ -8,7 +8,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/timed_holder.h"
 
-namespace engine::inline halo::memory {
+namespace engine::memory::inline libhalo {
 namespace {
 
 Timestamp After(Timestamp now, Duration ttl) {
@@ -173,4 +173,4 @@ absl::StatusOr<std::vector<absl::Status>> LockedTerms::Judge(RowLeases& leases,
   return judged;
 }
 
-}  // namespace engine::inline halo::memory
+}  // namespace engine::memory::inline libhalo

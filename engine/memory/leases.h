@@ -15,7 +15,7 @@
 #include "engine/lease.h"
 #include "engine/memory/rows.h"
 
-namespace engine::inline halo::memory {
+namespace engine::memory::inline libhalo {
 
 class RowLeases final : public Leases {
  public:
@@ -75,4 +75,4 @@ class LockedTerms {
   RowLeases::Locked locked_;
 };
 
-}  // namespace engine::inline halo::memory
+}  // namespace engine::memory::inline libhalo

@@ -19,7 +19,7 @@
 #include "engine/memory/turn.h"
 #include "engine/news_page.h"
 
-namespace engine::inline halo::memory {
+namespace engine::memory::inline libhalo {
 namespace {
 
 std::vector<Record>::const_iterator FirstAfter(const std::vector<Record>& rows, Position after) {
@@ -258,4 +258,4 @@ std::unique_ptr<Engine> Open(Catalogue catalogue, const Clock& clock) {
   return std::make_unique<MemoryJournal>(std::move(catalogue), clock);
 }
 
-}  // namespace engine::inline halo::memory
+}  // namespace engine::memory::inline libhalo

@@ -10,10 +10,10 @@
 #include "engine/base/clock.h"
 #include "engine/engine.h"
 
-namespace engine::inline halo::memory {
+namespace engine::memory::inline libhalo {
 
 // REQUIRES: `catalogue` is ascending by stream number. `clock` outlives the engine: it is the
 // store's clock.
 std::unique_ptr<Engine> Open(Catalogue catalogue, const Clock& clock = SystemClock());
 
-}  // namespace engine::inline halo::memory
+}  // namespace engine::memory::inline libhalo

@@ -1,6 +1,6 @@
 #include "engine/memory/rows.h"
 
-namespace engine::inline halo::memory {
+namespace engine::memory::inline libhalo {
 
 absl::Status MemoryRows::Change(const RowKey& key, const Decide& decide, Deadline) {
   MutexLock lock(mutex_);
@@ -36,4 +36,4 @@ absl::StatusOr<int> MemoryRows::Sweep(int limit, Deadline) {
   return removed;
 }
 
-}  // namespace engine::inline halo::memory
+}  // namespace engine::memory::inline libhalo

@@ -21,7 +21,7 @@
 #include "engine/base/deadline.h"
 #include "engine/base/mutex.h"
 
-namespace engine::inline halo::memory {
+namespace engine::memory::inline libhalo {
 
 // Numbers are part of data directory format 1.
 enum class Table : std::uint8_t { kKeyValue = 1, kLeases = 2 };
@@ -95,4 +95,4 @@ class MemoryRows final : public Rows {
   std::set<std::pair<Timestamp, RowKey>> expiries_ ABSL_GUARDED_BY(mutex_);  // Of key-value rows.
 };
 
-}  // namespace engine::inline halo::memory
+}  // namespace engine::memory::inline libhalo

@@ -8,7 +8,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/mutex.h"
 
-namespace engine::inline halo::memory {
+namespace engine::memory::inline libhalo {
 
 class Turn {
   struct Release {
@@ -43,4 +43,4 @@ class Turn {
   bool taken_ ABSL_GUARDED_BY(mutex_) = false;
 };
 
-}  // namespace engine::inline halo::memory
+}  // namespace engine::memory::inline libhalo

@@ -14,7 +14,7 @@
 #include "engine/base/text.h"
 #include "engine/postgres/authorities.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 struct FreeOptions {
@@ -360,4 +360,4 @@ std::string Describe(const ServerParams& server) {
                          ParamOf(server, "dbname"));
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -11,7 +11,7 @@
 
 #include <absl/status/statusor.h>
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // One server: libpq's keywords and values.
 using ServerParams = std::map<std::string, std::string>;
@@ -43,4 +43,4 @@ bool IsSocketPath(const std::string& host);
 // `host:port/database` for messages.
 std::string Describe(const ServerParams& server);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

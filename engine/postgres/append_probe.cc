@@ -12,7 +12,7 @@
 #include "engine/postgres/rights.h"
 #include "engine/postgres/write.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // With the time between two looks: shown within what /readyz promises.
@@ -107,4 +107,4 @@ absl::Status AppendProbe::Check(Connection& connection, const Statements& statem
   return absl::OkStatus();
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -17,7 +17,7 @@
 #include "engine/postgres/connection.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Tells a lock that is busy from one that is stuck. Thread-safe; never blocks.
 class LockWatch {
@@ -56,4 +56,4 @@ class AppendProbe {
   std::string last_holder_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

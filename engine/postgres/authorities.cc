@@ -8,7 +8,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 constexpr char kSystemAuthorities[] = "system";
@@ -79,4 +79,4 @@ std::string WithAuthorityAdvice(std::string message) {
   return message + "; name the authority of the database's certificate with sslrootcert=FILE";
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

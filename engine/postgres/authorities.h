@@ -9,7 +9,7 @@
 
 #include "engine/postgres/address.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // A main file passes on SSL_CERT_FILE, which may be null, before it starts a thread. A libpq before
 // 16 gets that file in place of the system's bundle; a later one reads the variable itself.
@@ -24,4 +24,4 @@ void ChooseAuthorities(bool must_verify, ServerParams& server);
 // result advises to name one, and not to stop verifying.
 std::string WithAuthorityAdvice(std::string message);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

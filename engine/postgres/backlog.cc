@@ -12,7 +12,7 @@
 #include "engine/postgres/rows.h"
 #include "engine/postgres/scan.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // Collects the rows of several streams and hands them on in pages of whole transactions.
@@ -119,4 +119,4 @@ absl::Status ReadBacklogOn(const Source& source, const Catalogue& catalogue, con
   return connection.Run({{statements.commit, {}}}, deadline).status;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

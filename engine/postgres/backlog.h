@@ -8,7 +8,7 @@
 #include "engine/postgres/incarnation.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Below this many rows of one stream, a page of news is quicker than the round trips of a COPY.
 inline constexpr std::int64_t kBacklogRows = 1000;
@@ -17,4 +17,4 @@ inline constexpr std::int64_t kBacklogRows = 1000;
 absl::Status ReadBacklogOn(const Source& source, const Catalogue& catalogue, const Cursors& after,
                            const NewsSink& sink);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

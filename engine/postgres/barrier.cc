@@ -9,7 +9,7 @@
 #include "engine/base/guard.h"
 #include "engine/postgres/schema.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 absl::Status RaiseBarrierOn(const Source& source, const Result& applied) {
   const auto is_raised = [](const AppliedMigration& migration) {
@@ -32,4 +32,4 @@ absl::Status RaiseBarrierOn(const Source& source, const Result& applied) {
   return WritePresent(source, std::move(steps), source.deadline.Remaining()).status();
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

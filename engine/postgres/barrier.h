@@ -9,7 +9,7 @@
 
 #include "engine/postgres/incarnation.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // The row of this migration holds the barrier, in its min_binary_schema.
 inline constexpr int kBarrierSchema = 8;
@@ -18,4 +18,4 @@ inline constexpr int kBarrierSchema = 8;
 // as a write does.
 absl::Status RaiseBarrierOn(const Source& source, const Result& applied);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

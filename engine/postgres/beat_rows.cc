@@ -7,7 +7,7 @@
 
 #include "engine/base/guard.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 enum BeatColumn {
@@ -133,4 +133,4 @@ std::string RecentReplicasSql(const std::string& quoted_schema, int seconds) {
       quoted_schema, seconds);
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

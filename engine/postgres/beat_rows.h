@@ -9,7 +9,7 @@
 #include "engine/postgres/connection.h"
 #include "engine/presence.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Removes the rows of the silent. It must come before WriteBeat.
 Step SweepBeats();
@@ -23,4 +23,4 @@ void AddToPulse(const Result& rows, Pulse& pulse);
 // Returns a query for the names of the replicas that spoke in the last `seconds`.
 std::string RecentReplicasSql(const std::string& quoted_schema, int seconds);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

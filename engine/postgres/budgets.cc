@@ -14,7 +14,7 @@
 #include "engine/postgres/incarnation.h"
 #include "engine/postgres/journal.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 const Statement kBudgetClockSql{"", "select statement_timestamp()"};
@@ -279,4 +279,4 @@ std::unique_ptr<Budgets> MakeBudgets(const Statements& statements, Pool& pool, L
   return std::make_unique<PostgresBudgets>(statements, pool, lives, request_timeout);
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -9,9 +9,9 @@
 #include "engine/postgres/pool.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 std::unique_ptr<Budgets> MakeBudgets(const Statements& statements, Pool& pool, Lives& lives,
                                      Duration request_timeout);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

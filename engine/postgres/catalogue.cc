@@ -7,7 +7,7 @@
 #include "engine/postgres/journal.h"
 #include "engine/postgres/write.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 constexpr Duration kRegisterLockTimeout = std::chrono::seconds(1);
@@ -55,4 +55,4 @@ absl::Status RegisterMissingStreams(Connection& connection, const Statements& st
       .status();
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

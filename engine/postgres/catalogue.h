@@ -7,7 +7,7 @@
 #include "engine/postgres/connection.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Registers the missing streams on a new connection. Blocks at most until the deadline. Fails with
 // kFailedPrecondition if a stream has another name or number there, with kUnavailable while a
@@ -15,4 +15,4 @@ namespace engine::inline halo::postgres {
 absl::Status RegisterMissingStreams(Connection& connection, const Statements& statements,
                                     const Catalogue& catalogue, Deadline deadline);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -11,7 +11,7 @@
 #include "engine/postgres/routines.h"
 #include "engine/postgres/rows.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // Behind a pooler, a catch-up that no thread waits for gives up on a locked table after this long.
@@ -232,4 +232,4 @@ absl::StatusOr<News> CaughtUpOf(const Cursors& after, const Result& result,
                                                                   : Declined(std::move(news));
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -17,7 +17,7 @@
 #include "engine/postgres/pool.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Thread-safe.
 class CatchUps {
@@ -65,4 +65,4 @@ Step CatchUpInTransaction(const Connection& connection, const Statements& statem
 absl::StatusOr<News> CaughtUpOf(const Cursors& after, const Result& result,
                                 std::vector<Record>* others = nullptr);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

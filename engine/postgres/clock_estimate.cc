@@ -5,7 +5,7 @@
 
 #include "engine/base/guard.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // NTP slews each of the two clocks by at most 0.05 %.
 Duration ClockEstimate::DriftUntil(Duration when) const {
@@ -37,4 +37,4 @@ Timestamp ClockEstimate::Latest(Duration when) const {
   return {std::chrono::ceil<std::chrono::microseconds>(time).count()};
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -9,7 +9,7 @@
 
 #include "engine/base/clock.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 struct ClockSample {
   Duration sent = {};
@@ -34,4 +34,4 @@ class ClockEstimate {
   Duration most_offset_ = {};
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -15,7 +15,7 @@
 #include "engine/postgres/server_facts.h"
 #include "engine/postgres/write.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // Compaction is never in a hurry.
@@ -94,4 +94,4 @@ absl::StatusOr<Floor> CompactOn(Connection& connection, const Statements& statem
   return floor;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -8,7 +8,7 @@
 #include "engine/postgres/connection.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Journal::Compact over `connection`. After a failure the connection may be in a transaction:
 // close it. One thread; blocks at most until `deadline`.
@@ -16,4 +16,4 @@ absl::StatusOr<Floor> CompactOn(Connection& connection, const Statements& statem
                                 const Catalogue& catalogue, const CompactionStep& step,
                                 Deadline deadline);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -18,7 +18,7 @@
 #include "engine/postgres/socket_wait.h"
 #include "engine/postgres/sqlstate.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 struct Finish {
@@ -551,4 +551,4 @@ std::string Connection::ServerCertificate() const {
   return {text, static_cast<std::size_t>(size)};
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

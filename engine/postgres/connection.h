@@ -29,7 +29,7 @@
 #include "engine/postgres/result.h"
 #include "engine/postgres/shutdown.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Parameters are $1, $2, ...; prepared under its name where that is possible. Without a name it
 // never is.
@@ -194,4 +194,4 @@ class Connection {
   std::vector<std::string> warnings_;
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

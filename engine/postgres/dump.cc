@@ -10,7 +10,7 @@
 #include "engine/postgres/long_transaction.h"
 #include "engine/postgres/schema.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 const Statement kUsedStreamsSql{"", R"sql(select stream_id, name from halo_streams s
@@ -115,4 +115,4 @@ absl::StatusOr<DumpRemarks> DumpDatabase(const Catalogue& known, const Options& 
   return ReadRemarks(transaction, statements, skipped_table);
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

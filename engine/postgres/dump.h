@@ -5,7 +5,7 @@
 #include "engine/load.h"
 #include "engine/postgres/postgres.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // What a dump does not hold.
 struct DumpRemarks {
@@ -18,4 +18,4 @@ struct DumpRemarks {
 absl::StatusOr<DumpRemarks> DumpDatabase(const Catalogue& known, const Options& options,
                                          const char* skipped_table, LoadSink& sink);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -7,7 +7,7 @@
 #include "engine/postgres/rights.h"
 #include "engine/postgres/sqlstate.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // It takes the schema, the names of the tables, and a server's role.
@@ -139,4 +139,4 @@ void WarnOfLoggedParameters(Connection& connection, Deadline deadline) {
   WarnOf(FindLoggedParameters(connection, deadline).value_or(std::vector<Concern>()));
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

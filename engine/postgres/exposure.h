@@ -13,7 +13,7 @@
 #include "engine/postgres/connection.h"
 #include "engine/postgres/inspect.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // The next two send simple queries only. A server's role is that of the session, `server_role` if
 // it is not empty, or one that has on the journal just the rights that `migrate` grants.
@@ -34,4 +34,4 @@ absl::StatusOr<std::vector<Concern>> FindLoggedParameters(Connection& connection
 void WarnOf(const std::vector<Concern>& concerns);
 void WarnOfLoggedParameters(Connection& connection, Deadline deadline);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

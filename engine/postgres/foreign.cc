@@ -6,7 +6,7 @@
 #include "engine/postgres/long_transaction.h"
 #include "engine/postgres/sqlstate.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // A pooler may have dropped the search path of the URL.
@@ -69,4 +69,4 @@ absl::StatusOr<std::unique_ptr<SqlTransaction>> BeginForeign(const Options& opti
   return foreign;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

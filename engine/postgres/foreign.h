@@ -5,10 +5,10 @@
 #include "engine/postgres/postgres.h"
 #include "engine/sql.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // The transaction sees one snapshot, prints times in UTC, and fails where row security would hide a
 // row. Unless it `writes`, it is read-only and works on a standby.
 absl::StatusOr<std::unique_ptr<SqlTransaction>> BeginForeign(const Options& options, bool writes);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -7,7 +7,7 @@
 #include "engine/postgres/sqlstate.h"
 #include "engine/postgres/url_source.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 constexpr Duration kForeignConnectTime = std::chrono::seconds(5);
@@ -95,4 +95,4 @@ absl::StatusOr<SqlConnector> ForeignConnector(const Options& options) {
                       std::make_shared<UrlSource>(std::move(servers), options.read_url, options)));
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -5,11 +5,11 @@
 #include "engine/postgres/postgres.h"
 #include "engine/sql_session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Checks the URL as ParseAddress does, without connecting. The connector reads the URL again each
 // time, and takes the first server that is no standby. Its sessions prepare nothing, so they work
 // through a pooler.
 absl::StatusOr<SqlConnector> ForeignConnector(const Options& options);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -6,7 +6,7 @@
 
 #include "engine/base/guard.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // One miss only shows that the view was stale. Two in a row show a race.
@@ -111,4 +111,4 @@ std::optional<Guess> Guesser::Current() const {
   return Guess{*ends_, clock_, lifetime_ + trip};
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -13,7 +13,7 @@
 #include "engine/postgres/clock_estimate.h"
 #include "engine/postgres/rows.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 struct Guess {
   AllTails ends;
@@ -57,4 +57,4 @@ class Guesser {
   Duration contended_until_ ABSL_GUARDED_BY(mutex_) = {};
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -8,7 +8,7 @@
 
 #include "engine/base/detached_thread.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 absl::StatusOr<std::vector<std::string>> ResolveHost(const std::string& name) {
   addrinfo hints{};
@@ -80,4 +80,4 @@ absl::StatusOr<std::vector<std::string>> HostLookups::Resolve(const std::string&
   return lookup->Wait(deadline, shutdown);
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -18,7 +18,7 @@
 #include "engine/base/mutex.h"
 #include "engine/postgres/shutdown.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Returns the numeric addresses of a host name, at least one, or kUnavailable. Blocks without a
 // deadline.
@@ -45,4 +45,4 @@ class HostLookups {
   std::map<std::string, std::shared_ptr<Lookup>> newest_ ABSL_GUARDED_BY(mutex_);  // By name.
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -12,7 +12,7 @@
 #include "engine/postgres/vacuum_watch.h"
 #include "engine/postgres/write.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 enum IdentifyColumn { kSystemIdentifier = kInRecovery + 1, kTimeline };
@@ -91,4 +91,4 @@ absl::StatusOr<std::vector<Result>> WritePresent(const Source& source, std::vect
   return results;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

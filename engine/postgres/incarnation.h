@@ -12,7 +12,7 @@
 #include "engine/postgres/lives.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Where an answer comes from.
 struct Source {
@@ -35,4 +35,4 @@ absl::StatusOr<Result> AskPresent(const Source& source, Step step);
 absl::StatusOr<std::vector<Result>> WritePresent(const Source& source, std::vector<Step> steps,
                                                  Duration lock_timeout);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -10,7 +10,7 @@
 #include "engine/postgres/server_facts.h"
 #include "engine/postgres/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // A role without pg_read_all_stats sees the transactions of its own sessions only.
@@ -155,4 +155,4 @@ absl::StatusOr<Catalogue> ReadCatalogue(Options options, std::shared_ptr<Stats> 
   return catalogue;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -6,7 +6,7 @@
 
 #include "engine/postgres/postgres.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Something that an administrator should change, and how.
 struct Concern {
@@ -56,4 +56,4 @@ absl::StatusOr<Inspection> Inspect(const Options& options);
 absl::StatusOr<Catalogue> ReadCatalogue(Options options,
                                         std::shared_ptr<Stats> stats = std::make_shared<Stats>());
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

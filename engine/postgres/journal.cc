@@ -14,7 +14,7 @@
 #include "engine/postgres/transaction.h"
 #include "engine/postgres/write.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 absl::StatusOr<Result> AskOn(Connection& connection, const Statements& statements, Step step,
                              Deadline deadline) {
@@ -171,4 +171,4 @@ absl::StatusOr<int> PostgresJournal::PruneAnswers(Duration age, int limit, Deadl
   return static_cast<int>(results[0].Int64(0, 0));
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

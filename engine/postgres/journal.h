@@ -12,7 +12,7 @@
 #include "engine/postgres/statements.h"
 #include "engine/postgres/transaction.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Thread-safe; its calls block.
 class PostgresJournal final : public Journal {
@@ -75,4 +75,4 @@ absl::StatusOr<Result> AskOn(Connection& connection, const Statements& statement
 absl::StatusOr<std::vector<Result>> AskAllOn(Connection& connection, const Statements& statements,
                                              const std::vector<Step>& steps, Deadline deadline);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -8,7 +8,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/postgres/incarnation.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // Rows are locked for a moment only; whoever holds one longer is in trouble.
@@ -133,4 +133,4 @@ absl::StatusOr<int> PostgresKeyValue::Sweep(int limit, Deadline deadline) {
   return static_cast<int>(result.Int64(0, 0));
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

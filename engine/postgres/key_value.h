@@ -10,7 +10,7 @@
 #include "engine/postgres/pool.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Thread-safe; its calls block. Each is one round trip.
 class PostgresKeyValue final : public KeyValue {
@@ -48,4 +48,4 @@ class PostgresKeyValue final : public KeyValue {
   const Duration request_timeout_;
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -4,7 +4,7 @@
 
 #include <string_view>
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Rows that have expired do not exist, whatever is judged. On the way to a row that is there an
 // insert locks it before it is looked at; what only deletes locks it first (`kv_lock`).
@@ -68,4 +68,4 @@ inline constexpr std::string_view kKvSweepSql =
     " and k.expires_at <= pg_catalog.statement_timestamp() returning 1)"
     " select count(*) from swept";
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

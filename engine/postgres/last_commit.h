@@ -6,7 +6,7 @@
 #include "engine/base/mutex.h"
 #include "engine/journal.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Thread-safe; never blocks.
 class LastCommit {
@@ -27,4 +27,4 @@ class LastCommit {
   Tx tx_ ABSL_GUARDED_BY(mutex_) = Tx::kBeforeFirst;
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -8,7 +8,7 @@
 #include "engine/postgres/incarnation.h"
 #include "engine/timed_holder.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 constexpr Duration kReleaseLockTimeout = std::chrono::seconds(2);
@@ -127,4 +127,4 @@ std::vector<absl::Status> FencesOf(const std::vector<Fence>& fences, const Resul
   return statuses;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

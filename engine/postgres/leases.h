@@ -9,7 +9,7 @@
 #include "engine/postgres/pool.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Thread-safe; its calls block. Each is one round trip. It has a reserved connection, unless the
 // holder is a client's (engine/timed_holder.h).
@@ -43,4 +43,4 @@ Params FenceJudgeParams(const std::vector<Fence>& fences);
 // What `fence_judge` answered, one status a fence, in their order: ok or FencedError.
 std::vector<absl::Status> FencesOf(const std::vector<Fence>& fences, const Result& judged);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -13,7 +13,7 @@
 #include "engine/base/status_message.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 constexpr Duration kWakePollInterval = std::chrono::milliseconds(20);
@@ -143,4 +143,4 @@ bool Listener::WaitWhileListening() {
   return !is_stopping_;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -14,7 +14,7 @@
 #include "engine/postgres/connection.h"
 #include "engine/wake_up.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // What a listener needs from its engine.
 struct ListenerBackend {
@@ -61,4 +61,4 @@ class Listener final : public WakeUpSubscription {
   Thread poll_thread_;
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

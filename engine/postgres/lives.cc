@@ -8,7 +8,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // An origin is the server's start time, a dot and the journal's oid.
@@ -111,4 +111,4 @@ void Lives::MakePresent(const Incarnation& incarnation) {
   TimelinesOf(incarnation).try_emplace(incarnation.timeline);
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

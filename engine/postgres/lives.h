@@ -22,7 +22,7 @@
 #include "engine/base/mutex.h"
 #include "engine/journal.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 inline constexpr Duration kSuccessorSilence = std::chrono::minutes(1);
 
@@ -71,4 +71,4 @@ class Lives {
   std::map<std::pair<std::int64_t, std::int32_t>, Timelines> timelines_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

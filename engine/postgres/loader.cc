@@ -10,7 +10,7 @@
 #include "engine/postgres/schema.h"
 #include "engine/postgres/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // The order is that of SideTable::Type.
@@ -149,4 +149,4 @@ absl::StatusOr<std::unique_ptr<Loader>> BeginLoad(const Catalogue& catalogue, Op
   return loader;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

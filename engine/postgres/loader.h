@@ -5,10 +5,10 @@
 #include "engine/load.h"
 #include "engine/postgres/postgres.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // It needs only the privileges of a server. Fails as Open does, with kNotFound if a table that it
 // fills is missing, and with TargetNotEmptyError.
 absl::StatusOr<std::unique_ptr<Loader>> BeginLoad(const Catalogue& catalogue, Options options);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

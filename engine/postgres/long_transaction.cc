@@ -3,7 +3,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 constexpr Duration kLongStatementTime = std::chrono::minutes(10);
@@ -81,4 +81,4 @@ absl::Status LongTransaction::Commit() {
       (outcome.status.ok() ? outcome.results[0].warnings()[0] : MessageOf(outcome.status)));
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

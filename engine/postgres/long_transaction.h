@@ -7,7 +7,7 @@
 #include "engine/postgres/rows.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Connects once to the first server of the URL that answers, even to a standby or an old version.
 absl::StatusOr<std::unique_ptr<Connection>> ConnectToFirst(const Options& options);
@@ -31,4 +31,4 @@ class LongTransaction {
   const std::unique_ptr<Connection> connection_;
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

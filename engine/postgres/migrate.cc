@@ -26,7 +26,7 @@
 #include "engine/postgres/session.h"
 #include "engine/postgres/sqlstate.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // The journal's table may not exist yet, so its oid cannot be the key: "halo" and "migr" in
@@ -322,4 +322,4 @@ absl::StatusOr<std::vector<std::string>> Migrate(const Options& options,
                    {.patience = options.migration_patience});
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

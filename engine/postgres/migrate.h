@@ -10,7 +10,7 @@
 #include "engine/postgres/migration_file.h"
 #include "engine/postgres/postgres.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // How migrations share a database with those who use it.
 struct MigrationLimits {
@@ -64,4 +64,4 @@ absl::StatusOr<std::vector<std::string>> MigrateTo(const std::vector<Migration>&
                                                    const std::string& grant_to,
                                                    const MigrationLimits& limits = {});
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -11,7 +11,7 @@
 #include "engine/base/text.h"
 #include "migrations/embedded_migrations.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 bool IsWordCharacter(char c) {
@@ -197,7 +197,7 @@ absl::StatusOr<std::vector<Migration>> ParseMigrations(std::span<const Migration
 const std::vector<Migration>& EmbeddedMigrations() {
   static const std::vector<Migration>& migrations = *[] {
     std::vector<MigrationSource> sources;
-    for (const auto& [name, text] : halo::migrations::kEmbeddedFiles) {
+    for (const auto& [name, text] : engine::migrations::kEmbeddedFiles) {
       sources.push_back({name, text});
     }
     absl::StatusOr<std::vector<Migration>> parsed = ParseMigrations(sources);
@@ -207,4 +207,4 @@ const std::vector<Migration>& EmbeddedMigrations() {
   return migrations;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

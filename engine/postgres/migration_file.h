@@ -11,7 +11,7 @@
 
 #include <absl/status/statusor.h>
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // A file as it is in the tree: `0001_init.sql` and its text.
 struct MigrationSource {
@@ -37,4 +37,4 @@ absl::StatusOr<std::vector<Migration>> ParseMigrations(std::span<const Migration
 // The migrations that are built into this binary; their number is the schema that it knows.
 const std::vector<Migration>& EmbeddedMigrations();
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

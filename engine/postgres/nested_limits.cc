@@ -4,7 +4,7 @@
 #include <chrono>
 #include <limits>
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // A fifth of what there is, and no more than the way to the server and back needs.
@@ -22,4 +22,4 @@ Limits LimitsFor(Deadline deadline) {
   return {statement, Less(statement)};
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

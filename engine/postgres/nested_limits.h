@@ -14,7 +14,7 @@
 
 #include "engine/base/deadline.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // In milliseconds, both at least 1 and at most what Postgres takes.
 struct Limits {
@@ -28,4 +28,4 @@ struct Limits {
 // For a wait that ends with `deadline`; the longest limits there are when it is infinite.
 Limits LimitsFor(Deadline deadline);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

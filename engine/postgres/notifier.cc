@@ -4,7 +4,7 @@
 
 #include "engine/base/guard.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 constexpr Duration kNotifyRetryPause = std::chrono::milliseconds(250);
@@ -55,4 +55,4 @@ bool Notifier::WaitForTurn(Deadline not_before, bool last_failed) {
   return !is_stopping_ || (was_due && !last_failed);
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -13,7 +13,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Thread-safe. Only the destructor blocks.
 class Notifier {
@@ -44,4 +44,4 @@ class Notifier {
   Thread thread_;
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

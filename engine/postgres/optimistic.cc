@@ -15,7 +15,7 @@
 #include "engine/postgres/routines.h"
 #include "engine/postgres/sqlstate.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 enum AppendColumn { kIsDone, kAppendClock, kHasStandby, kFoundTails, kFoundNews, kFoundAnswers };
@@ -200,4 +200,4 @@ std::unique_ptr<OptimisticTransaction> BeginOptimisticOn(Pool& pool, const Write
                                                          *std::move(guess));
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

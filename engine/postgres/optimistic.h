@@ -9,9 +9,9 @@
 #include "engine/journal.h"
 #include "engine/postgres/transaction.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Null unless there is a guess and a connection with the routines is at hand. Never blocks.
 std::unique_ptr<OptimisticTransaction> BeginOptimisticOn(Pool& pool, const WriteContext& context);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -8,7 +8,7 @@
 
 #include <endian.h>
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 template <class T>
@@ -84,4 +84,4 @@ Params& Params::Text(std::string value) {
   return *this;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

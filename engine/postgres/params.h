@@ -14,7 +14,7 @@
 #include "engine/base/clock.h"
 #include "engine/journal.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Microseconds between 1970-01-01 and 2000-01-01, where Postgres' timestamps start.
 inline constexpr std::int64_t kPostgresEpochMicros = 946'684'800'000'000;
@@ -76,4 +76,4 @@ inline std::int32_t Signed(StreamId stream) {
   return static_cast<std::int32_t>(stream);
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

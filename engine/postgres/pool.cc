@@ -8,7 +8,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/postgres/watchdog.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 std::size_t Index(Lane lane) {
@@ -310,4 +310,4 @@ void Pool::GiveBack(Lane lane, Lane place, std::unique_ptr<Connection> connectio
   FreePlace(lane, place);
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -28,7 +28,7 @@
 #include "engine/postgres/connection.h"
 #include "engine/postgres/reconnect.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 class Watchdog;
 
@@ -147,4 +147,4 @@ class Pool {
   const std::unique_ptr<Watchdog> watchdog_;  // Its thread uses all other members.
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

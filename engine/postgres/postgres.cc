@@ -28,7 +28,7 @@
 #include "engine/postgres/schema.h"
 #include "engine/postgres/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // One for each lane of the pool.
@@ -295,4 +295,4 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options&
                                           std::move(direct), schema, listens, std::move(shutdown));
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -25,7 +25,7 @@
 #include "engine/engine.h"
 #include "engine/postgres/query_times.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 enum class Pooler {
   kAuto,         // Each connection finds out.
@@ -135,4 +135,4 @@ struct Options {
 //                        promise (server_facts.h), or `direct_url` leads to another database
 absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options& options);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -12,7 +12,7 @@
 #include <libpq-fe.h>
 #include <pqxx/pqxx>
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 #if PQXX_VERSION_MAJOR < 7
 
@@ -66,4 +66,4 @@ pqxx::result Exec(pqxx::transaction_base& transaction, const std::string& sql, A
 #endif
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -12,7 +12,7 @@
 #include "engine/postgres/schema.h"
 #include "engine/postgres/write.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // Nobody else writes our row; whoever sweeps it at this moment is done at once.
@@ -109,4 +109,4 @@ absl::Status PostgresPresence::KeepBarrierRaised(Deadline deadline) {
   return absl::OkStatus();
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

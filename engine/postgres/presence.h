@@ -16,7 +16,7 @@
 #include "engine/postgres/statements.h"
 #include "engine/presence.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Thread-safe; its calls block.
 class PostgresPresence final : public Presence {
@@ -60,4 +60,4 @@ class PostgresPresence final : public Presence {
   std::optional<LastBeat> last_beat_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 bool Contains(std::string_view text, std::string_view part) {
@@ -103,4 +103,4 @@ bool QueryTimes::MayTellOfSlow(Duration now) {
   return (told == 0 || micros - told >= kPause) && told_at_.compare_exchange_strong(told, micros);
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -14,7 +14,7 @@
 
 #include "engine/base/clock.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 enum class SqlOperation { kCreate, kQuery, kUpdate, kDelete, kRaw };
 inline constexpr std::string_view kSqlOperationNames[] = {"create", "query", "update", "delete",
@@ -82,4 +82,4 @@ class QueryTimes {
   std::atomic<std::int64_t> told_at_{0};  // Microseconds since boot.
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

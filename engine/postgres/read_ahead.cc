@@ -6,7 +6,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // Holds one page between two threads. Either of them can close it.
@@ -71,4 +71,4 @@ absl::Status ReadAhead(const std::function<absl::Status(const NewsSink&)>& read,
   return status.ok() ? read_status : status;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

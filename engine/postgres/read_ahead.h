@@ -6,7 +6,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Runs `read` on a thread of its own and hands its pages to `sink` on this one, in their order.
 // `read` is at most two pages ahead, and its next page fails once `sink` has failed. Blocks until
@@ -14,4 +14,4 @@ namespace engine::inline halo::postgres {
 absl::Status ReadAhead(const std::function<absl::Status(const NewsSink&)>& read,
                        const NewsSink& sink);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -4,7 +4,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 absl::Status ReconnectGate::Run(const std::function<absl::Status()>& connect, Deadline deadline) {
   bool is_alone = false;
@@ -60,4 +60,4 @@ void ReconnectGate::Note(const absl::Status& status) {
   next_ = Deadline::After(Duration(static_cast<std::int64_t>(half + random_.Below(half + 1))));
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

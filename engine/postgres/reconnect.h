@@ -17,7 +17,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/random.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 struct ReconnectOptions {
   Duration first_pause = std::chrono::milliseconds(25);
@@ -53,4 +53,4 @@ class ReconnectGate {
   Deadline next_ ABSL_GUARDED_BY(mutex_) = Deadline::Infinite();
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

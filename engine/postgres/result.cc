@@ -5,7 +5,7 @@
 
 #include "engine/postgres/params.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 std::int16_t WireInt16(const char* bytes) {
   std::uint16_t value = 0;
@@ -86,4 +86,4 @@ std::string_view Result::message() const {
   return primary.empty() ? std::string_view(PQresultErrorMessage(result_.get())) : primary;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -15,7 +15,7 @@
 
 #include "engine/base/clock.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Numbers of the wire, most significant byte first. REQUIRES: as many bytes as the type has.
 std::int16_t WireInt16(const char* bytes);
@@ -74,4 +74,4 @@ class Result {
   std::vector<std::string> warnings_;
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

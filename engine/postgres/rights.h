@@ -4,7 +4,7 @@
 
 #include <utility>
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // What a serving process does to each table. Only compaction removes rows of the journal and
 // raises floors. It may also update the one column that holds the version barrier.
@@ -30,4 +30,4 @@ inline constexpr std::pair<const char*, const char*> kRights[] = {
 inline constexpr const char* kRoutines[] = {"halo_append",  "halo_catch_up", "halo_insert",
                                             "halo_is_page", "halo_lock",     "halo_tails"};
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -3,7 +3,7 @@
 #include <utility>
 #include <vector>
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 void AddRoutineSettings(const Connection& connection, const Statements& statements,
                         std::int64_t lock_ms, Params& params) {
@@ -23,4 +23,4 @@ void AddRoutineSettings(const Connection& connection, const Statements& statemen
   params.Array(std::move(names)).Array(std::move(values));
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -7,10 +7,10 @@
 #include "engine/postgres/connection.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Adds the names and values of the settings. A direct session has all but `lock_ms` already.
 void AddRoutineSettings(const Connection& connection, const Statements& statements,
                         std::int64_t lock_ms, Params& params);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -13,7 +13,7 @@
 #include "engine/postgres/params.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 std::uint64_t Unsigned(std::int64_t value) {
@@ -337,4 +337,4 @@ absl::StatusOr<Record> CopiedRow(StreamId stream, std::string_view bytes) {
   return record;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -17,7 +17,7 @@
 #include "engine/postgres/params.h"
 #include "engine/postgres/result.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // More rows than fit a page of bytes by the page's own count, so bytes always decide.
 inline constexpr std::int64_t kNewsRowLimit = static_cast<std::int64_t>(kNewsPageBytes / 128) + 1;
@@ -71,4 +71,4 @@ Params KeepParams(std::span<const KeptAnswer> answers);
 // framing. Fails with kDataLoss.
 absl::StatusOr<Record> CopiedRow(StreamId stream, std::string_view bytes);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -10,7 +10,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/postgres/rows.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // A slice is smaller than a socket's buffer, so Postgres goes on sending while the sink works.
@@ -169,4 +169,4 @@ absl::Status ScanOn(Connection& connection, const Statements& statements,
   return connection.Run({{statements.commit, {}}}, deadline).status;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -7,7 +7,7 @@
 #include "engine/postgres/rows.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Hands the rows of all asked streams to `sink`, a stream after another, from one snapshot. On an
 // error the connection may be in the middle of something: close it.
@@ -28,4 +28,4 @@ struct CopyRange {
 absl::Status CopyRows(Connection& connection, const Statements& statements, const CopyRange& range,
                       const RowSink& sink, Deadline deadline);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

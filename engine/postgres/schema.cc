@@ -10,7 +10,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/postgres/sqlstate.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // Schemas that have all of our tables, those of the search path first and in its order.
@@ -244,4 +244,4 @@ absl::Status InsertCatalogue(pqxx::transaction_base& work, const std::string& sc
   return absl::OkStatus();
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -17,7 +17,7 @@
 #include "engine/postgres/migration_file.h"
 #include "engine/postgres/pqxx_shim.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // The functions that take `work` send simple queries only, for the reason that migrate.cc gives.
 // Their search path is that of the connection's URL, or else that of the session.
@@ -68,4 +68,4 @@ std::vector<AppliedMigration> AppliedIn(const Result& rows);
 absl::Status InsertCatalogue(pqxx::transaction_base& work, const std::string& schema,
                              const Catalogue& catalogue);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

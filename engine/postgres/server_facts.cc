@@ -10,7 +10,7 @@
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 constexpr int kOldestServer = 140000;
@@ -171,4 +171,4 @@ void LogFacts(const ServerFacts& facts) {
   }
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

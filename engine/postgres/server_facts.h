@@ -16,7 +16,7 @@
 #include "engine/base/deadline.h"
 #include "engine/postgres/connection.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // As `current_setting` gives them to a session of our role, before anything was set.
 struct ServerFacts {
@@ -70,4 +70,4 @@ ShownFacts Show(const ServerFacts& facts);
 // The same as a line of the log, and a warning for each that an administrator should look at.
 void LogFacts(const ServerFacts& facts);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

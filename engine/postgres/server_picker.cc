@@ -9,7 +9,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // The last candidate gets all the time that is left.
@@ -152,4 +152,4 @@ absl::StatusOr<PickedServer> ServerPicker::Ask(const ServerParams& server,
   return asked;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

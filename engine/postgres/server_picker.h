@@ -19,7 +19,7 @@
 #include "engine/postgres/host_lookup.h"
 #include "engine/postgres/server_facts.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Connecting to one address may take this long.
 inline constexpr Duration kConnectAttempt = std::chrono::seconds(5);
@@ -64,4 +64,4 @@ class ServerPicker {
   std::optional<ServerParams> last_writable_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

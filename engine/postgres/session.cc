@@ -13,7 +13,7 @@
 #include "engine/postgres/schema.h"
 #include "engine/postgres/server_facts.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // Some platforms and providers refuse these settings.
@@ -170,4 +170,4 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::ConnectPatiently(
   }
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

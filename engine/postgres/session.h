@@ -17,7 +17,7 @@
 #include "engine/postgres/statements.h"
 #include "engine/postgres/url_source.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Blocks for `time`.
 void Pause(Duration time);
@@ -63,4 +63,4 @@ class Connector {
   const std::shared_ptr<Stats> stats_;
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

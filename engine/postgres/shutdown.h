@@ -11,7 +11,7 @@
 
 #include "engine/base/clock.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Whoever waits for the database looks up after this long.
 inline constexpr Duration kOverdue = std::chrono::milliseconds(500);
@@ -39,4 +39,4 @@ class Shutdown {
   std::atomic<bool> has_given_up_ = false;
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -11,7 +11,7 @@
 
 #include "engine/base/guard.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 int PollTimeout(Deadline deadline) {
@@ -51,4 +51,4 @@ bool ConsumeInput(PGconn* connection) {
   return false;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -11,7 +11,7 @@
 
 #include "engine/base/deadline.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Blocks until the connection is ready for `events` of poll(). Returns false if the deadline passes
 // or the descriptor `interrupt` becomes readable first.
@@ -21,4 +21,4 @@ bool WaitForSocket(PGconn* connection, short events, Deadline deadline, int inte
 // the bare socket afterwards. Returns false if the connection broke. Never blocks.
 bool ConsumeInput(PGconn* connection);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -11,7 +11,7 @@
 #include "engine/postgres/session.h"
 #include "engine/postgres/write.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 struct ParameterEncoder {
@@ -117,4 +117,4 @@ absl::StatusOr<std::unique_ptr<SqlPool>> OpenSqlPool(Options options) {
   return std::make_unique<PostgresSqlPool>(options, connector, *schema);
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -5,9 +5,9 @@
 #include "engine/postgres/postgres.h"
 #include "engine/sql_pool.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Blocks, and fails as Open does.
 absl::StatusOr<std::unique_ptr<SqlPool>> OpenSqlPool(Options options);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -8,7 +8,7 @@
 #include "engine/base/reason.h"
 #include "engine/base/status_message.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using absl::StatusCode;
@@ -134,4 +134,4 @@ absl::Status WithoutAdvice(const absl::Status& status) {
              : WithReasonOf(status, absl::Status(status.code(), message.substr(0, end + 1)));
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

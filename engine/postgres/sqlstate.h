@@ -9,7 +9,7 @@
 
 #include <absl/status/status.h>
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // What becomes of the connection that reported the error.
 enum class AfterError {
@@ -44,4 +44,4 @@ inline constexpr char kRowSecurityCure[] =
     "revoke the rights of other roles, and run `alter table TABLE disable row level security` on "
     "Halo's tables as their owner; or give this role BYPASSRLS";
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -7,7 +7,7 @@
 #include "engine/base/guard.h"
 #include "engine/postgres/key_value_sql.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // Timeouts of the role or the database are not meant for us; ours are set where they belong.
@@ -539,4 +539,4 @@ Step Statements::Pins(Deadline deadline) const {
   return {pins, Params().Text(schema_path).Text(limits.LockText()).Text(limits.StatementText())};
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

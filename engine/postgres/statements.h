@@ -13,7 +13,7 @@
 #include "engine/postgres/connection.h"
 #include "engine/postgres/nested_limits.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Columns of `news` and of a copied row. The first three only in `news`.
 enum NewsColumn {
@@ -201,4 +201,4 @@ struct Statements {
   void SetKeyValue(const std::string& quoted);
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -18,7 +18,7 @@
 #include "engine/postgres/server_facts.h"
 #include "engine/postgres/write.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 bool IsFenceJudgedFirst() {
@@ -377,4 +377,4 @@ bool PostgresTransaction::RefusesOnlyTheAudit() {
   return only_audit;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

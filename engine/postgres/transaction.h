@@ -21,7 +21,7 @@
 #include "engine/postgres/rows.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // The transactions of one journal share this context, which must outlive them.
 struct WriteContext {
@@ -102,4 +102,4 @@ class PostgresTransaction final : public Transaction {
   std::vector<KeptAnswer> answers_;
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

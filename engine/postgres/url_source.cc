@@ -6,7 +6,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 UrlSource::UrlSource(std::vector<ServerParams> hosts, UrlReader reader, const Options& options)
     : reader_(std::move(reader)),
@@ -33,4 +33,4 @@ std::vector<ServerParams> UrlSource::Read() {
   return hosts_;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

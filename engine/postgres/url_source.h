@@ -10,7 +10,7 @@
 #include "engine/postgres/address.h"
 #include "engine/postgres/postgres.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // Thread-safe. Read blocks as long as the reader does.
 class UrlSource {
@@ -31,4 +31,4 @@ class UrlSource {
   absl::Status last_read_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -4,7 +4,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/postgres/connection.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // Returns the next transaction id, and the age of the oldest one that somebody needs. Our own
@@ -43,4 +43,4 @@ VacuumStats& VacuumStatsOfProcess() {
   return stats;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

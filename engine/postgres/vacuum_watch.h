@@ -13,7 +13,7 @@
 
 #include "engine/base/deadline.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 class Connection;
 
@@ -37,4 +37,4 @@ struct VacuumStats {
 };
 VacuumStats& VacuumStatsOfProcess();
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -12,7 +12,7 @@
 #include "engine/base/status_message.h"
 #include "engine/postgres/server_picker.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 constexpr Duration kLookInterval = std::chrono::milliseconds(200);
@@ -158,4 +158,4 @@ absl::Status Watchdog::EndSession(Connection& connection, const std::string& tra
   return outcome.status;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

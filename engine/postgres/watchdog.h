@@ -25,7 +25,7 @@
 #include "engine/postgres/pool.h"
 #include "engine/postgres/vacuum_watch.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // The same as the server's timeout for an idle transaction.
 inline constexpr Duration kStallLimit = std::chrono::seconds(5);
@@ -62,4 +62,4 @@ class Watchdog {
   Thread thread_;
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -12,7 +12,7 @@
 #include "engine/postgres/nested_limits.h"
 #include "engine/postgres/server_facts.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 constexpr std::size_t kStepsBefore = 2;
@@ -81,4 +81,4 @@ absl::StatusOr<std::vector<Result>> WriteOn(Connection& connection, const Statem
   return std::move(outcome.results);
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -11,7 +11,7 @@
 #include "engine/postgres/connection.h"
 #include "engine/postgres/statements.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 inline constexpr Duration kRollBackTime = std::chrono::seconds(1);
 
@@ -32,4 +32,4 @@ absl::Status CheckCommit(Connection& connection, const Result& commit);
 // Ends a failed transaction. If that takes more than a second, it closes the connection instead.
 void RollBackOn(Connection& connection, const Statements& statements);
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

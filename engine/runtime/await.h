@@ -9,7 +9,7 @@
 
 #include "engine/base/mutex.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Thread-safe. Share it with the callback, which may outlive the wait.
 template <class T>
@@ -45,4 +45,4 @@ class Awaited {
   std::optional<absl::StatusOr<T>> result_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -9,7 +9,7 @@
 #include "engine/history.h"
 #include "engine/runtime/checkpoint_writer.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // This is ten minutes at the default interval.
@@ -95,4 +95,4 @@ absl::Status CheckpointMonitor::CheckFaults() {
   return absl::OkStatus();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,7 +5,7 @@
 
 #include "engine/runtime/runtime.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Thread-safe. It works on its own threads. While all streams are short and sound, it takes the
 // lease only after every 120 intervals, to verify them, and asks the store nothing in between.
@@ -34,4 +34,4 @@ class CheckpointMonitor {
   std::optional<Ticker> ticker_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

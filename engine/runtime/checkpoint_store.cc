@@ -11,7 +11,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr char kIndexKey[] = "halo/checkpoint/1/index";
@@ -268,4 +268,4 @@ std::vector<StreamCheckpoint> SkipToNewestRows(Journal& journal, std::uint64_t n
   });
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -7,7 +7,7 @@
 
 #include "engine/engine.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // The index has one of these for each stream with a checkpoint.
 struct CheckpointHead {
@@ -67,4 +67,4 @@ std::vector<StreamCheckpoint> LoadCheckpoints(const CheckpointStore& store,
 std::vector<StreamCheckpoint> SkipToNewestRows(Journal& journal, std::uint64_t newest,
                                                std::span<const StreamId> streams);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -11,7 +11,7 @@
 #include "engine/row_damage.h"
 #include "engine/stream_name.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr Duration kVerifyInterval = std::chrono::hours(24);
@@ -183,4 +183,4 @@ absl::Status CheckpointWriter::Report(StreamId stream, CheckpointFault kind,
   return store_.WriteIndex(index_);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -9,7 +9,7 @@
 #include "engine/runtime/checkpoint_store.h"
 #include "engine/runtime/live_rows.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // One thread.
 class CheckpointWriter {
@@ -57,4 +57,4 @@ class CheckpointWriter {
   std::map<StreamId, Pass> passes_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -2,7 +2,7 @@
 
 #include "engine/base/logging.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // For one call of the store; it is in no hurry.
@@ -57,4 +57,4 @@ void Compaction::RunOnce(Term& term) {
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -15,7 +15,7 @@
 #include "engine/engine.h"
 #include "engine/runtime/trusted_clock.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 inline constexpr Duration kDefaultLeaseTtl = std::chrono::seconds(15);
 
@@ -63,4 +63,4 @@ class Compaction {
   Elector elector_;  // Last: its destruction waits for the step under way.
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

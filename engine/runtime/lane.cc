@@ -1,6 +1,6 @@
 #include "engine/runtime/lane.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 Lane::Lane(Journal& journal, std::unique_ptr<Follower> follower, CoalescerOptions options,
            std::function<void()> refolded)
@@ -25,4 +25,4 @@ void Lane::Wake() {
   });
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

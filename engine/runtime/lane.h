@@ -5,7 +5,7 @@
 #include "engine/coalescer.h"
 #include "engine/rebuilder.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Thread-safe; never blocks.
 class Lane {
@@ -37,4 +37,4 @@ class Lane {
   Rebuilder rebuilder_;  // Uses both.
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

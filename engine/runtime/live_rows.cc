@@ -9,7 +9,7 @@
 #include "engine/floor_proof.h"
 #include "engine/row_damage.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 absl::Status LiveRows::Read(Journal& journal, Position until, const std::function<bool()>& go_on) {
   if (cursor_.position != Position::kBeforeFirst) {
@@ -132,4 +132,4 @@ StreamCheckpoint LiveRows::MakeCheckpoint() const {
   return checkpoint;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -7,7 +7,7 @@
 
 #include "engine/journal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // One thread. It keeps about 50 bytes a key.
 class LiveRows {
@@ -46,4 +46,4 @@ class LiveRows {
   absl::btree_map<std::pair<std::uint64_t, std::uint64_t>, Row> newest_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -7,7 +7,7 @@
 
 #include "engine/runtime/runtime.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 void AddLane(const char* name, Lane& lane, const Catalogue& catalogue, Samples& metrics) {
@@ -119,4 +119,4 @@ void AddRuntimeMetrics(Runtime& runtime, Samples& metrics) {
                   runtime.history_changes());
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class Runtime;
 
@@ -42,4 +42,4 @@ std::string MetricsText(const Samples& samples);
 // Never blocks.
 void AddRuntimeMetrics(Runtime& runtime, Samples& metrics);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

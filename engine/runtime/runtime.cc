@@ -13,7 +13,7 @@
 #include "engine/runtime/checkpoint_store.h"
 #include "engine/stream_name.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // Between two lines about a replay under way.
@@ -237,4 +237,4 @@ absl::Status Runtime::StreamHealth() const {
   return withheld;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -18,7 +18,7 @@
 #include "engine/runtime/snapshots.h"
 #include "engine/runtime/sweeper.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class CheckpointMonitor;  // engine/runtime/checkpoint_monitor.h
 
@@ -154,4 +154,4 @@ class Runtime {
   std::unique_ptr<CheckpointMonitor> checkpoint_monitor_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -8,7 +8,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/history.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // A page of the verification; a store that is slower is asked again.
@@ -294,4 +294,4 @@ void Snapshots::Verify() {
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -16,7 +16,7 @@
 #include "engine/runtime/ticker.h"
 #include "engine/snapshot.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 using Projections = std::vector<std::unique_ptr<Projection>>;
 
@@ -100,4 +100,4 @@ class Snapshots {
   const bool is_loss_known_;  // The store reported a lost history when it was opened.
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

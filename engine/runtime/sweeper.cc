@@ -6,7 +6,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr int kBatch = 1000;
@@ -39,4 +39,4 @@ void SweepExpired(KeyValue& key_value, Journal& journal, TrustedClock& clock,
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

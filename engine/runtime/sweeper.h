@@ -10,7 +10,7 @@
 #include "engine/runtime/ticker.h"
 #include "engine/runtime/trusted_clock.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Removes all that has expired, batch after batch, unless removal is paused or `is_stopping` is
 // set. Blocks; a failure is logged, and the next sweep tries again.
@@ -34,4 +34,4 @@ class Sweeper {
   Ticker ticker_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 Ticker::Ticker(std::string name, Duration interval, std::function<void()> tick)
     : interval_(interval),
@@ -31,4 +31,4 @@ void Ticker::TickUntilStopped() {
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -9,7 +9,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // The function may block; the next call comes `interval` after the last one returned. Destruction
 // waits for a call under way.
@@ -32,4 +32,4 @@ class Ticker {
   Thread thread_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

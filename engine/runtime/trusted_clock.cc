@@ -10,7 +10,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr char kClockCheckpointKey[] = "clock/server";
@@ -167,4 +167,4 @@ absl::Status TrustedClock::Pause(const std::string& why, Timestamp store, Timest
   return absl::OutOfRangeError(why);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

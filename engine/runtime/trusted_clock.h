@@ -15,7 +15,7 @@
 #include "engine/base/mutex.h"
 #include "engine/engine.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Clocks that differ by no more than this agree.
 inline constexpr std::chrono::microseconds kClockTolerance = std::chrono::minutes(5);
@@ -77,4 +77,4 @@ class TrustedClock {
   Duration next_save_ ABSL_GUARDED_BY(mutex_) = {};
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -4,7 +4,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/budget_check.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 namespace {
 
 constexpr char kNoteBatchSql[] =
@@ -163,4 +163,4 @@ std::unique_ptr<Budgets> MakeBudgets(Database& database, const Clock& clock) {
   return std::make_unique<SqliteBudgets>(database, clock);
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

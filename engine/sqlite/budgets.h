@@ -7,8 +7,8 @@
 #include "engine/budgets.h"
 #include "engine/sqlite/database.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 std::unique_ptr<Budgets> MakeBudgets(Database& database, const Clock& clock);
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -9,7 +9,7 @@
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 std::string_view ResultRow::Bytes(int column) const {
   sqlite3_value* const value = sqlite3_column_value(statement, column);
@@ -107,4 +107,4 @@ absl::Status Connection::StatusOf(int code) const {
   }
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

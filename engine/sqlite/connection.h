@@ -17,7 +17,7 @@
 
 #include "engine/base/mutex.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 // A statement waits at most this long for a lock that another program holds.
 inline constexpr int kBusyMillis = 5000;
@@ -72,4 +72,4 @@ class Connection {
   std::map<std::string, sqlite3_stmt*, std::less<>> statements_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

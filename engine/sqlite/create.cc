@@ -12,7 +12,7 @@
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/schema.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 namespace {
 
 constexpr char kKeptName[] = "format-1-before-sqlite";
@@ -128,4 +128,4 @@ absl::StatusOr<std::unique_ptr<Connection>> CreateTemporaryCopy(const Directory&
   return copy;
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -6,7 +6,7 @@
 #include "engine/sqlite/connection.h"
 #include "engine/sqlite/directory.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 // Finishes or repeats an attempt that was interrupted, and does nothing if the file is there.
 // REQUIRES: the directory is open for writing.
@@ -17,4 +17,4 @@ absl::Status CreateIfMissing(const Directory& directory, const Catalogue& catalo
 // store.
 absl::StatusOr<std::unique_ptr<Connection>> CreateTemporaryCopy(const Directory& directory);
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -13,7 +13,7 @@
 #include "engine/base/status_message.h"
 #include "engine/sqlite/free_space.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 namespace {
 
 constexpr std::size_t kIdleReaders = 4;
@@ -179,4 +179,4 @@ absl::Status Database::CheckWritable() const {
   return refusal_;
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

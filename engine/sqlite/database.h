@@ -10,7 +10,7 @@
 #include "engine/memory/turn.h"
 #include "engine/sqlite/connection.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 class Database {
  public:
@@ -54,4 +54,4 @@ class Database {
   std::vector<std::unique_ptr<Connection>> idle_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -18,7 +18,7 @@
 #include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 namespace {
 
@@ -260,4 +260,4 @@ absl::Status Directory::Rename(const std::string& from, const std::string& to) c
   return disk_->Sync(fd()) == 0 ? absl::OkStatus() : SyncError("syncing directory " + path_);
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -8,7 +8,7 @@
 
 #include "engine/base/disk.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 inline constexpr char kDatabaseName[] = "halo.db";
 inline constexpr char kLogName[] = "halo.db-wal";
@@ -54,4 +54,4 @@ class Directory {
   Fd lock_;
 };
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

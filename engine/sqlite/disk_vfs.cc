@@ -5,7 +5,7 @@
 #include <absl/strings/str_format.h>
 #include <fcntl.h>
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 namespace {
 
 // The method table of one open file. Reads and locks stay SQLite's own.
@@ -59,4 +59,4 @@ int DiskVfs::OpenFile(sqlite3_vfs* vfs, const char* path, sqlite3_file* file, in
   return SQLITE_OK;
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -9,7 +9,7 @@
 
 #include "engine/base/disk.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 class DiskVfs : sqlite3_vfs {
  public:
@@ -27,4 +27,4 @@ class DiskVfs : sqlite3_vfs {
   const std::string name_;
 };
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -14,7 +14,7 @@
 #include "engine/sqlite/schema.h"
 #include "engine/sqlite/stream_reader.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 namespace {
 
 absl::Status UnknownToDump(const char* kind, const std::string& name) {
@@ -135,4 +135,4 @@ absl::Status DumpStore(const std::string& dir, const Catalogue& known, LoadSink&
   return absl::OkStatus();
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

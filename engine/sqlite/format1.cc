@@ -15,7 +15,7 @@
 #include "engine/sqlite/state_rows.h"
 #include "engine/sqlite/stream_reader.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 namespace {
 
 constexpr std::size_t kHeaderBytes = 48;
@@ -286,4 +286,4 @@ absl::Status CopyFormat1(const Directory& directory, Connection& target) {
   return Format1Reader(directory, target).Copy();
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -8,7 +8,7 @@
 #include "engine/sqlite/connection.h"
 #include "engine/sqlite/directory.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 bool IsFormat1File(const std::string& name);
 
@@ -16,4 +16,4 @@ bool IsFormat1File(const std::string& name);
 // in the directory. Fails with kDataLoss, which names the file and the byte offset.
 absl::Status CopyFormat1(const Directory& directory, Connection& target);
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -7,7 +7,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 namespace {
 
 constexpr std::uint64_t kPagesInOneClearing = 1024;
@@ -153,4 +153,4 @@ absl::StatusOr<std::uint64_t> ClearFreeSpace(Connection& writer, std::uint64_t d
   return last == pages ? 0 : last;
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

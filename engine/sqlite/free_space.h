@@ -12,7 +12,7 @@
 
 #include "engine/sqlite/connection.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 // Clears up to 1,024 pages after the first `done`. Returns the next `done`, or 0 at the end of the
 // file. Blocks on the disk, and fails as Connection does.
@@ -20,4 +20,4 @@ namespace engine::inline halo::sqlite {
 // REQUIRES: `writer` has the write lock and has changed nothing, and the log is empty.
 absl::StatusOr<std::uint64_t> ClearFreeSpace(Connection& writer, std::uint64_t done);
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

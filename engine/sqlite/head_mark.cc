@@ -13,7 +13,7 @@
 #include "engine/sqlite/schema.h"
 #include "engine/stream_name.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 namespace {
 
 constexpr FileFormat kMark{.magic = "HALOSTRM", .version = 2, .name = "the head mark"};
@@ -85,4 +85,4 @@ absl::StatusOr<std::uint64_t> CheckMark(const Directory& directory, const Cursor
   return lost;
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

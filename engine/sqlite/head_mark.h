@@ -10,7 +10,7 @@
 #include "engine/sqlite/connection.h"
 #include "engine/sqlite/directory.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 std::string EncodeMark(std::span<const StreamTail> tails);
 
@@ -26,4 +26,4 @@ Cursors ReadMark(const Directory& directory);
 absl::StatusOr<std::uint64_t> CheckMark(const Directory& directory, const Cursors& mark,
                                         Connection& connection);
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -9,7 +9,7 @@
 #include "engine/compaction_check.h"
 #include "engine/sqlite/journal_tables.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 class SqliteJournal::OpenTransaction final : public Transaction {
  public:
@@ -155,4 +155,4 @@ absl::StatusOr<Floor> SqliteJournal::Compact(const CompactionStep& step, Deadlin
   return floor;
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -9,7 +9,7 @@
 #include "engine/memory/leases.h"
 #include "engine/sqlite/database.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 class SqliteJournal final : public Journal {
  public:
@@ -59,4 +59,4 @@ class SqliteJournal final : public Journal {
   Cut cut_ ABSL_GUARDED_BY(mutex_);
 };
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

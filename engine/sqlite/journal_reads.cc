@@ -11,7 +11,7 @@
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/stream_reader.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 namespace {
 
 absl::Status CheckDeadline(Deadline deadline) {
@@ -172,4 +172,4 @@ absl::Status SqliteJournal::Scan(const ScanOptions& options, const RowSink& sink
   });
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

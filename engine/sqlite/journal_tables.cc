@@ -9,7 +9,7 @@
 #include "engine/base/status_message.h"
 #include "engine/compaction_check.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 absl::StatusOr<Catalogue> ReadCatalogue(Connection& connection) {
   Catalogue catalogue;
@@ -153,4 +153,4 @@ absl::StatusOr<Floor> ApplyCompaction(Connection& connection, const CompactionSt
   return floor;
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -8,7 +8,7 @@
 #include "engine/append_check.h"
 #include "engine/sqlite/connection.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 absl::StatusOr<Catalogue> ReadCatalogue(Connection& connection);
 
@@ -28,4 +28,4 @@ absl::StatusOr<std::vector<KeptAnswer>> ReadAnswers(Connection& connection,
 // Removes the step's rows and returns the new floor.
 absl::StatusOr<Floor> ApplyCompaction(Connection& connection, const CompactionStep& step);
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -16,7 +16,7 @@
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/schema.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 namespace {
 
 class SqliteLoader final : public Loader {
@@ -132,4 +132,4 @@ absl::StatusOr<std::unique_ptr<Loader>> BeginLoad(const Catalogue& catalogue,
   return loader;
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

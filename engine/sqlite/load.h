@@ -4,7 +4,7 @@
 
 #include "engine/load.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 class Connection;
 
@@ -28,4 +28,4 @@ absl::Status CheckLoadable(const std::string& dir);
 absl::StatusOr<std::unique_ptr<Loader>> BeginLoad(const Catalogue& catalogue,
                                                   const std::string& dir);
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -11,7 +11,7 @@
 #include "engine/sqlite/schema.h"
 #include "engine/sqlite/stream_reader.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 namespace {
 
 // SQLite would apply a write-ahead log to whatever file it finds, and discard it beside an empty
@@ -138,4 +138,4 @@ absl::StatusOr<std::unique_ptr<Connection>> OpenStopped(const Directory& directo
                                                     : "mode=ro");
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -6,7 +6,7 @@
 #include "engine/sqlite/connection.h"
 #include "engine/sqlite/directory.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 // Returns the connection that writes. Its commits are durable, and so is all that it can read.
 // `lost_streams` gets the result of CheckMark.
@@ -23,4 +23,4 @@ absl::StatusOr<std::unique_ptr<Connection>> OpenSnapshot(const Directory& direct
 // As OpenSnapshot, but writes no file at all. REQUIRES: no process writes to the directory.
 absl::StatusOr<std::unique_ptr<Connection>> OpenStopped(const Directory& directory);
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -2,7 +2,7 @@
 
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 namespace {
 
 // Formats one member of each stream as a JSON array.
@@ -37,4 +37,4 @@ absl::StatusOr<Pulse> StoredPresence::Beat(const Replica& self, Deadline deadlin
   return pulse;
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

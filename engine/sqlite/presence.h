@@ -10,7 +10,7 @@
 #include "engine/local_presence.h"
 #include "engine/sqlite/database.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 class StoredPresence final : public Presence {
  public:
@@ -26,4 +26,4 @@ class StoredPresence final : public Presence {
   std::atomic<std::int64_t> stored_period_ = -1;
 };
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

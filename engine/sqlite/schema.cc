@@ -5,7 +5,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 namespace {
 
 constexpr int kApplicationId = 0x48414c4f;  // "HALO"
@@ -97,4 +97,4 @@ absl::Status CheckPages(Connection& connection) {
              : absl::DataLossError(connection.path() + " is damaged: " + finding);
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -4,7 +4,7 @@
 
 #include "engine/sqlite/connection.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 // The formats have the same tables. Each keeps out the releases that do not know its number.
 inline constexpr int kOldestFormat = 2;  // An open for writing raises it.
@@ -23,4 +23,4 @@ absl::Status CheckFormat(Connection& connection);
 // Reads every page. Fails with kDataLoss and SQLite's account of the first damaged one.
 absl::Status CheckPages(Connection& connection);
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

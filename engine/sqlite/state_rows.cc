@@ -2,7 +2,7 @@
 
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 namespace {
 
 absl::Status FindStateRow(Connection& connection, const memory::RowKey& key,
@@ -57,4 +57,4 @@ absl::StatusOr<int> StateRows::Sweep(int limit, Deadline deadline) {
       {Now().micros, limit}, deadline);
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

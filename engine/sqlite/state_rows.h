@@ -5,7 +5,7 @@
 #include "engine/memory/rows.h"
 #include "engine/sqlite/database.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 // Replaces the row, or removes it if `row` is empty.
 absl::Status WriteStateRow(Connection& connection, const memory::RowKey& key,
@@ -25,4 +25,4 @@ class StateRows final : public memory::Rows {
   const Clock& clock_;
 };
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

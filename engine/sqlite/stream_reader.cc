@@ -10,7 +10,7 @@
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/schema.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 absl::Status StreamReader::Read(std::vector<Record>& rows, std::size_t limit) {
   constexpr std::size_t kBatchBytes = std::size_t{1} << 20;
@@ -90,4 +90,4 @@ absl::StatusOr<std::uint64_t> VerifyStore(Connection& connection) {
   return fingerprint;
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -7,7 +7,7 @@
 #include "engine/journal.h"
 #include "engine/sqlite/connection.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 struct StreamReader {
   // Appends the next rows to `rows`, at most `limit` and about 1 MiB of them. At a damaged or
@@ -29,4 +29,4 @@ inline std::uint64_t FingerprintOf(const Record& row) {
 // Checks every page, row, digest and floor, and returns the fingerprint of the journal.
 absl::StatusOr<std::uint64_t> VerifyStore(Connection& connection);
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -5,7 +5,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/sqlite/open.h"
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 bool HasWalResetBug(int version) {
   const bool has_backport = (version >= 3'044'006 && version < 3'045'000) ||
@@ -35,4 +35,4 @@ absl::StatusOr<std::string> WalResetWarning(const std::string& dir) {
   return WalResetWarning(*snapshot);
 }
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -7,7 +7,7 @@
 
 #include <absl/status/statusor.h>
 
-namespace engine::inline halo::sqlite {
+namespace engine::sqlite::inline libhalo {
 
 class Connection;
 
@@ -24,4 +24,4 @@ absl::StatusOr<std::string> WalResetWarning(Connection& connection);
 // Does the same for a data directory, which it only reads.
 absl::StatusOr<std::string> WalResetWarning(const std::string& dir);
 
-}  // namespace engine::inline halo::sqlite
+}  // namespace engine::sqlite::inline libhalo

@@ -10,7 +10,7 @@
 #include "engine/postgres/migrate.h"
 #include "engine/store/own_streams.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr std::string_view kInMemory = ":memory:";
@@ -96,4 +96,4 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenBackendForReading(const std::string&
   return postgres::Open(present, database);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -4,7 +4,7 @@
 
 #include "engine/store.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Works as Store::Open describes, and adds the streams of `catalogue` that the store lacks.
 absl::StatusOr<std::shared_ptr<Engine>> OpenBackendAt(const std::string& where,
@@ -16,4 +16,4 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenBackendForReading(const std::string&
                                                               const Catalogue& wanted,
                                                               const StoreOptions& options);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,7 +5,7 @@
 #include "engine/base/status_message.h"
 #include "engine/store.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr Duration kFirstRetryPause = std::chrono::milliseconds(10);
@@ -90,4 +90,4 @@ void Call::End(const absl::Status& status) {
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -9,7 +9,7 @@
 #include "engine/runtime/await.h"
 #include "engine/store/timers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Repeats an attempt while it fails in a way that a restart, failover or restore explains.
 // Thread-safe. Make it with std::make_shared; it keeps itself alive until it has ended.
@@ -59,4 +59,4 @@ absl::StatusOr<T> Await(Start start) {
   return awaited->Take();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -7,7 +7,7 @@
 #include "engine/base/status_message.h"
 #include "engine/store/call.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 absl::Status Callbacks::Admit() {
   // A callback may always begin another call, and nobody must wait for the end of that chain.
@@ -56,4 +56,4 @@ void Callbacks::WaitForAdmitted() {
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -8,7 +8,7 @@
 #include "engine/store/user_code.h"
 #include "engine/store/workers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Thread-safe.
 class Callbacks {
@@ -59,4 +59,4 @@ class Callbacks {
   Workers thread_{"store-callbacks", 1};
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

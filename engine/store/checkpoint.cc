@@ -4,7 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // An empty text would let a file that was cut off start a subscriber over.
@@ -80,4 +80,4 @@ absl::StatusOr<MergedCheckpoint> MergedCheckpoint::Parse(std::string_view text) 
   return parsed;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -6,7 +6,7 @@
 #include "engine/store/own_streams.h"
 #include "engine/store/table_projection.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr std::size_t kReaderThreads = 8;
@@ -151,4 +151,4 @@ absl::Status CheckTimeout(std::optional<Duration> timeout, std::string_view name
   return absl::OkStatus();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

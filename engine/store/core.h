@@ -12,7 +12,7 @@
 #include "engine/store/repairer.h"
 #include "engine/store/timers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Thread-safe.
 class StoreCore {
@@ -70,4 +70,4 @@ absl::Status CheckHealthy(const View& view);
 // Fails with kInvalidArgument unless the duration is missing, or 1 ms to 1 day.
 absl::Status CheckTimeout(std::optional<Duration> timeout, std::string_view name = "timeout");
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

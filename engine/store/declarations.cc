@@ -9,7 +9,7 @@
 #include "engine/base/guard.h"
 #include "engine/store/own_streams.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr std::size_t kMaxStreamNameBytes = 64;
@@ -145,4 +145,4 @@ absl::Status Declarations::CheckHasRecords(const Stream& stream) const {
   return Locate(stream).status();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

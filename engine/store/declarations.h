@@ -8,7 +8,7 @@
 
 #include "engine/store.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // A stream with all that is folded from it.
 struct TableSpec {
@@ -57,4 +57,4 @@ class Declarations {
   std::vector<Place> places_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

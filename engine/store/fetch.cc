@@ -3,7 +3,7 @@
 #include "engine/base/guard.h"
 #include "engine/store/call.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 class FetchCall final : public Call {
@@ -80,4 +80,4 @@ absl::StatusOr<Fetched> FetchAndWait(StoreCore& core, FetchRequest request) {
   return Await<Fetched>([&](auto done) { Fetch(core, std::move(request), std::move(done)); });
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

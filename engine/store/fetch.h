@@ -4,7 +4,7 @@
 
 #include "engine/store/core.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 struct FetchRequest {
   Lane& lane;
@@ -26,4 +26,4 @@ void Fetch(StoreCore& core, FetchRequest request, Store::Callback<absl::StatusOr
 
 absl::StatusOr<Fetched> FetchAndWait(StoreCore& core, FetchRequest request);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -10,7 +10,7 @@
 #include "engine/store/own_streams.h"
 #include "engine/store/table_projection.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr Duration kMaxHeartbeatAge = std::chrono::seconds(3);
@@ -199,4 +199,4 @@ std::string Store::Metrics() const {
   return MetricsText(metrics);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

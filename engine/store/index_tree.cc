@@ -5,7 +5,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // A key that has a zero byte comes after all rows of the key that ends there.
 EntryHead::EntryHead(std::string_view key, std::string_view row) {
@@ -87,4 +87,4 @@ void IndexBuilder::CountClash(const std::string& key, int change) {
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -7,7 +7,7 @@
 
 #include "engine/store/table_row.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // The first bytes of an entry's key, a zero byte and its row's key. Two entries with different
 // heads are in the order of those, so a search seldom has to leave the tree's nodes.
@@ -114,4 +114,4 @@ class IndexBuilder {
   SharedKeyTree clashes_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -2,7 +2,7 @@
 
 #include "engine/base/status_message.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr Duration kJobErrorInterval = std::chrono::seconds(1);
@@ -99,4 +99,4 @@ absl::Status ShareJobStatus(KeyValue& rows, const std::string& lease, const absl
                   kJobErrorLifetime, deadline);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

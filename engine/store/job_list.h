@@ -8,7 +8,7 @@
 #include "engine/store.h"
 #include "engine/store/workers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class ListedJob : public Job {
  public:
@@ -49,4 +49,4 @@ inline constexpr Duration kJobErrorLifetime = std::chrono::minutes(5);
 // Stores how a job's last attempt ended, for FetchErrors. Blocks, and fails as KeyValue does.
 absl::Status ShareJobStatus(KeyValue& rows, const std::string& lease, const absl::Status& status);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

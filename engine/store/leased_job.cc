@@ -4,7 +4,7 @@
 #include "engine/store/call.h"
 #include "engine/store/user_code.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 absl::Status LeasedJob::CheckStart(StoreCore& core, const std::string& lease) {
   RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kReads));
@@ -75,4 +75,4 @@ absl::StatusOr<std::unique_ptr<Job>> Store::RunAsLeader(const std::string& lease
       });
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

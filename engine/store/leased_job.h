@@ -4,7 +4,7 @@
 
 #include "engine/store/core.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Thread-safe.
 class LeasedJob final : public ListedJob {
@@ -42,4 +42,4 @@ class LeasedJob final : public ListedJob {
   Elector elector_;                     // Last: its thread uses the rest.
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

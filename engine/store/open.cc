@@ -13,7 +13,7 @@
 #include "engine/store/own_streams.h"
 #include "engine/store/padding.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr std::size_t kLargestMaxCalls = 1'000'000;
@@ -107,4 +107,4 @@ Runtime& Store::runtime() const {
   return core_->runtime();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

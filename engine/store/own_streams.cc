@@ -4,7 +4,7 @@
 #include "engine/base/guard.h"
 #include "engine/row_damage.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 struct AuditStream : Stream {
@@ -89,4 +89,4 @@ void AddAuditLog(RuntimeSetup& setup) {
   setup.committer.check_audit_tail = CheckAuditHead;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

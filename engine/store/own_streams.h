@@ -6,7 +6,7 @@
 #include "engine/runtime/runtime.h"
 #include "engine/store.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Numbers from this one on, and names with this prefix, are the store's.
 inline constexpr std::uint32_t kFirstOwnStream = 1'000'000;
@@ -20,4 +20,4 @@ const StateTable<Checkpoint>& CheckpointTable();
 // Makes the audit lane verify the hash chain of Store::AuditLog().
 void AddAuditLog(RuntimeSetup& setup);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -12,7 +12,7 @@
 #include "engine/store/user_code.h"
 #include "engine/store/write.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // Each process looks at the store once a second. One that a floor passes must replay the table.
@@ -173,4 +173,4 @@ absl::Status Store::Purge(const Stream& table, std::optional<Duration> timeout) 
                                                        MessageOf(status));
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,7 +5,7 @@
 
 #include "engine/store/core.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // The keys of padding begin with one of these. The second tells all processes of a purge.
 inline constexpr std::string_view kPaddingKey = "halo/padding";
@@ -24,4 +24,4 @@ std::optional<Record> RecordBeforePadding(const Record& row);
 // it, and raises their floors. `now` is the trusted time. Blocks, and fails as the journal does.
 absl::Status FinishCompaction(StoreCore& core, Timestamp now);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

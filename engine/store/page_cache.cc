@@ -4,7 +4,7 @@
 
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr Duration kPageLifetime = std::chrono::seconds(1);
@@ -104,4 +104,4 @@ bool PageCache::Add(const PagePtr& page) {
   return true;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

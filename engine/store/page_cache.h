@@ -12,7 +12,7 @@
 #include "engine/journal.h"
 #include "engine/store/workers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 inline constexpr std::uint64_t kSubscriptionPageRows = 1000;
 
@@ -62,4 +62,4 @@ class PageCache {
   std::list<PagePtr> pages_ ABSL_GUARDED_BY(mutex_);  // The oldest comes first.
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

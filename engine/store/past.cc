@@ -9,7 +9,7 @@
 #include "engine/store/user_code.h"
 #include "engine/store/view_reader.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 absl::Status CompactedPast(const Stream& table) {
@@ -183,4 +183,4 @@ Timestamp PastStore::time() const {
   return replayed_->view.at;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

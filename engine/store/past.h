@@ -5,7 +5,7 @@
 #include "engine/follower.h"
 #include "engine/store.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Returns the key's state record at `point`, if it had one. It reads the whole table up to there.
 // Fails with kOutOfRange if the table was compacted past the point.
@@ -13,4 +13,4 @@ absl::StatusOr<std::vector<Record>> FindPastRecord(Journal& journal, const Strea
                                                    const std::string& key, AsOf point,
                                                    Deadline deadline);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

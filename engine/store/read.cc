@@ -7,7 +7,7 @@
 #include "engine/store/user_code.h"
 #include "engine/store/view_reader.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr std::size_t kHistoryPageRows = 1000;
@@ -142,4 +142,4 @@ absl::StatusOr<Stream::Definition::State> Store::FoldAsOf(const Stream& table, s
   return row == nullptr ? nullptr : row->state;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

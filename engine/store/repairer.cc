@@ -11,7 +11,7 @@
 #include "engine/store/table_projection.h"
 #include "engine/store/user_code.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr Duration kRepairInterval = std::chrono::seconds(1);
@@ -175,4 +175,4 @@ absl::StatusOr<bool> Repairer::IsStale(Comparison& comparison) {
                          static_cast<const TableImage&>(*comparison.fold->Publish()));
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -10,7 +10,7 @@
 #include "engine/runtime/runtime.h"
 #include "engine/table.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // It works on a thread of its own.
 class Repairer {
@@ -47,4 +47,4 @@ class Repairer {
   Ticker ticker_;  // Last: its thread uses the rest.
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

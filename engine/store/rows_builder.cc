@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 void RowsBuilder::ContinueFrom(const TableTree::Snapshots& rows) {
   changed_.clear();
@@ -42,4 +42,4 @@ TableTree::Snapshots RowsBuilder::Snapshot() {
   return tree_.Snapshot();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

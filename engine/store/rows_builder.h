@@ -9,7 +9,7 @@
 
 #include "engine/store/table_row.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // One thread; never blocks.
 class RowsBuilder {
@@ -48,4 +48,4 @@ class RowsBuilder {
   absl::flat_hash_set<Changed, KeyHash, SameKey> changed_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

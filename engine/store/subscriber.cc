@@ -11,7 +11,7 @@
 #include "engine/store/user_code.h"
 #include "engine/store/write.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr Duration kReactionRetryPause = std::chrono::seconds(1);
@@ -260,4 +260,4 @@ absl::Status Store::RemoveJob(const std::string& name, std::vector<Stream> event
   return ShareJobStatus(runtime().engine().key_value(), stored.lease, absl::OkStatus());
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -9,7 +9,7 @@
 #include "engine/store/table_image.h"
 #include "engine/store/user_code.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr Duration kLongestWait = std::chrono::years(100);  // Longer ones overflow a deadline.
@@ -268,4 +268,4 @@ absl::StatusOr<std::vector<Record>> Subscription::Next(Duration wait) {
   return records;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

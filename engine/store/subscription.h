@@ -4,7 +4,7 @@
 
 #include "engine/store/core.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Sorts the streams by their numbers. Fails with kInvalidArgument unless they can be followed
 // together from `after`.
@@ -19,4 +19,4 @@ absl::StatusOr<std::vector<Record>> ReadPage(StoreCore& core, const View& view,
 
 MergedCheckpoint CheckpointOfOne(const Stream& stream, Checkpoint after);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -4,7 +4,7 @@
 #include "engine/base/status_message.h"
 #include "engine/store/user_code.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // A saved row has its position, digest, number of records and key length, its key and its state.
@@ -83,4 +83,4 @@ absl::StatusOr<TableRow> LoadRow(const Stream& table, std::string_view part) {
   return row;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -6,7 +6,7 @@
 #include "engine/store/index_tree.h"
 #include "engine/view.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 struct DerivedImage {
   TableTree::Snapshots rows;
@@ -47,4 +47,4 @@ bool IsHeading(std::string_view part);
 // Fails with kDataLoss.
 absl::StatusOr<TableRow> LoadRow(const Stream& table, std::string_view part);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

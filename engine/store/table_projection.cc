@@ -12,7 +12,7 @@
 #include "engine/store/rows_builder.h"
 #include "engine/store/user_code.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 class TableProjection final : public Projection {
@@ -243,4 +243,4 @@ std::unique_ptr<Projection> MakeTableProjection(TableSpecPtr table) {
   return std::make_unique<TableProjection>(TableImage(std::move(table)));
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -4,8 +4,8 @@
 
 #include "engine/store/table_image.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 std::unique_ptr<Projection> MakeTableProjection(TableSpecPtr table);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

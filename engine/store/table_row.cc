@@ -5,7 +5,7 @@
 #include "engine/base/status_message.h"
 #include "engine/store/user_code.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // The error keeps its payloads, because IsOutOfMemory reads one.
@@ -98,4 +98,4 @@ absl::StatusOr<TableRowPtr> EvolveDerivedRow(const Stream& derived, const std::s
   return row;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,7 +5,7 @@
 #include "engine/base/persistent_tree.h"
 #include "engine/store/declarations.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 struct RowIndexKey {
   std::size_t index;  // In TableSpec::indexes.
@@ -78,4 +78,4 @@ absl::StatusOr<TableRowPtr> EvolveDerivedRow(const Stream& derived, const std::s
                                              const TableRow* before, const Record& event,
                                              bool may_consume = false);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

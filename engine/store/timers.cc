@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 void Timers::Add(Key key, Task task, Condition sooner) {
   {
@@ -92,4 +92,4 @@ void Timers::RunUntilStopped() {
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

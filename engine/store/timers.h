@@ -11,7 +11,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Thread-safe. Its thread starts with the first task. Neither tasks nor conditions may block.
 class Timers {
@@ -58,4 +58,4 @@ class Timers {
   Thread thread_;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

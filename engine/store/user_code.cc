@@ -7,7 +7,7 @@
 
 #include "engine/base/guard.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr char kOutOfMemoryMark[] = "halo/out-of-memory";
@@ -47,4 +47,4 @@ absl::Status CheckCallAllowed(AllowedCalls needed) {
           : "Write cannot be called inside Read; read through the Reader that Write passes");
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,7 +5,7 @@
 #include <absl/functional/function_ref.h>
 #include <absl/status/status.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // The calls of a store that a function may make.
 enum class AllowedCalls { kNone, kReads, kAll };
@@ -20,4 +20,4 @@ bool IsOutOfMemory(const absl::Status& status);
 // would wait for its own thread, or base a write on a read that is not in its footprint.
 absl::Status CheckCallAllowed(AllowedCalls needed);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -3,7 +3,7 @@
 #include "engine/base/guard.h"
 #include "engine/store/user_code.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // Calls `visit` for the entries that equal `all` and lie within the range, until it returns false.
@@ -242,4 +242,4 @@ std::size_t ViewReader::CountRange(const Stream& of, IndexKey index_key,
              : RowsOf(*place, prefix).Count(KeyBound{prefix, true});
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

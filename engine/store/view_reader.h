@@ -8,7 +8,7 @@
 #include "engine/command.h"
 #include "engine/store/table_image.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // One thread. The arguments of its constructors must outlive it.
 class ViewReader final : public Reader {
@@ -90,4 +90,4 @@ absl::Status RunRead(const ViewReader& state, const std::function<void(const Rea
 std::string FactOf(const Place& place, std::optional<std::string_view> index_key,
                    std::string_view key);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -9,7 +9,7 @@
 #include "engine/store/user_code.h"
 #include "engine/store/view_reader.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr char kKeyTakenMark[] = "halo/key-taken";
@@ -218,4 +218,4 @@ absl::Status ViewReader::CheckUnique(const Trial& trial) const {
   return absl::OkStatus();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -7,7 +7,7 @@
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // These say which worker this thread is.
@@ -89,4 +89,4 @@ bool Workers::IsOwnThread() const {
   return own_queue == queue_.get();
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

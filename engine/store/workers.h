@@ -7,7 +7,7 @@
 
 #include <absl/functional/any_invocable.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Thread-safe.
 class Workers {
@@ -31,4 +31,4 @@ class Workers {
   const std::shared_ptr<Queue> queue_;  // A thread that destroys this object still needs it.
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

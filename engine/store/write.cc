@@ -6,7 +6,7 @@
 #include "engine/store/call.h"
 #include "engine/store/user_code.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // The committer keeps a deadline itself and knows the outcome best, so it gets this much longer.
@@ -221,4 +221,4 @@ void Store::WriteAsync(Decide decide, const WriteOptions& options, WriteCallback
   CommitAsync({std::move(decide)}, options, std::move(done));
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,11 +5,11 @@
 #include "engine/store/core.h"
 #include "engine/store/view_reader.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Works as Store::Write.
 absl::StatusOr<WriteResult> CommitWrite(StoreCore& core,
                                         absl::FunctionRef<absl::Status(ViewReader& state)> body,
                                         const WriteOptions& options);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

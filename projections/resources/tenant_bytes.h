@@ -11,9 +11,9 @@
 #include "projections/resources/entry.h"
 #include "projections/resources/state.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 struct Proposal;
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo
 
 namespace projections {
 

@@ -11,7 +11,7 @@
 #include "engine/http_status.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using absl::StatusCode;
@@ -108,4 +108,4 @@ TEST(HttpStatusTest, OnlyAnUnknownOutcomeIs504) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

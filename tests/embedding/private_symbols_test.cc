@@ -16,39 +16,45 @@ TEST_F(EmbeddingTest, ProgramMayUseTheNamesOfPrivateClassesAndVariables) {
     cat >own.cc <<'END'
 #include <cstdio>
 #include <memory>
+#include <engine/store.h>
 namespace engine {
 struct Ticker {
   ~Ticker() { std::fputs("ticker ", stderr); }
 };
-struct Runtime {
-  ~Runtime();
+struct Compactor {
+  ~Compactor();
 };
-Runtime::~Runtime() { std::fputs("runtime ", stderr); }
+Compactor::~Compactor() { std::fputs("compactor ", stderr); }
 struct ViewReader {
   virtual ~ViewReader() { std::fputs("reader ", stderr); }
 };
-namespace postgres {
+}
+// The header has opened this namespace too.
+namespace engine::postgres {
 inline const int& kListenSql = *new int();
+struct Connection {
+  ~Connection() { std::fputs("connection ", stderr); }
+};
 }
-}
+const auto connection = std::make_unique<engine::postgres::Connection>();
 const auto reader = std::make_unique<engine::ViewReader>();
-const auto runtime = std::make_unique<engine::Runtime>();
+const auto compactor = std::make_unique<engine::Compactor>();
 const auto ticker = std::make_unique<engine::Ticker>();
 END
-    g++ -std=c++20 -c own.cc
+    g++ -std=c++20 -c own.cc $(pkg-config --cflags halo-engine)
     g++ -std=c++20 own.o ledger.cc -o ledger $(pkg-config --cflags --libs halo-engine)
   )sh");
   ExpectRunsOnBothStores("timeout 60 ./ledger 2>errors");
-  EXPECT_THAT(Shell("cat errors"), testing::EndsWith("ticker runtime reader "));
+  EXPECT_THAT(Shell("cat errors"), testing::EndsWith("ticker compactor reader connection "));
 }
 
-// A source that opened `engine` without `inline halo` would share its names with users' programs.
+// A source that opened a namespace without `inline libhalo` would share its names with a user's.
 TEST_F(EmbeddingTest, LibraryDefinesNothingOutsideItsInlineNamespace) {
   Install();
   Shell(R"sh(nm --defined-only --demangle "$(find root -name libhalo-engine.a)" >symbols)sh");
-  EXPECT_THAT(Shell("grep -F Store::Open symbols"), testing::HasSubstr(" T engine::halo::Store::"));
-  EXPECT_EQ(Shell(R"sh(grep -P '(?<!\w)engine::(?!halo::)' symbols || true)sh"), "");
-  EXPECT_EQ(Shell(R"sh(awk '/^\w+ [TDBR] / && !/ engine::halo::/' symbols)sh"), "");
+  EXPECT_THAT(Shell("grep -F Store::Open symbols"), testing::HasSubstr("engine::libhalo::Store::"));
+  EXPECT_EQ(Shell(R"sh(grep -P '(?<!\w)engine::(?!(\w+::)?libhalo::)' symbols || true)sh"), "");
+  EXPECT_EQ(Shell(R"sh(awk '/^\w+ [TDBR] / && !/::libhalo::/' symbols)sh"), "");
 }
 
 }  // namespace

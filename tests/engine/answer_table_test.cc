@@ -4,7 +4,7 @@
 
 #include "tests/support/logs.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 KeptAnswer AnswerAt(const std::string& key, std::int64_t micros) {
@@ -71,4 +71,4 @@ TEST(AnswerTableTest, AnOldAnswersAgeDoesNotTakeTheYoungerOneAlong) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

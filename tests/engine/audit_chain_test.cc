@@ -10,7 +10,7 @@
 #include "tests/support/seeded_random.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::StatusIs;
@@ -279,4 +279,4 @@ TEST(AuditChainTest, CommandCannotForgeItsCover) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,7 +5,7 @@
 #include "tests/support/row_builder.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 Record Row(StreamId stream, std::uint64_t position) {
@@ -50,4 +50,4 @@ TEST(AuditCoverTest, OtherTextIsRefused) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -4,7 +4,7 @@
 
 #include "tests/support/logs.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr std::int64_t kMicrosPerSecond = 1'000'000;
@@ -44,4 +44,4 @@ TEST(ClockSkewTest, ASlowAnswerIsNoSkew) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

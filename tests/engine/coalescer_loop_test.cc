@@ -14,7 +14,7 @@
 #include "tests/support/status_matchers.h"
 #include "tests/support/toy_fold.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::AppendOne;
@@ -271,4 +271,4 @@ TEST_F(CoalescerLoopTest, WhatTheLoopStillHasToRunDoesNoHarmAfterTheEnd) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

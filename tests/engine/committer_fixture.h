@@ -17,7 +17,7 @@
 #include "tests/support/status_matchers.h"
 #include "tests/support/toy_commands.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class CommitterFixture {
  public:
@@ -135,4 +135,4 @@ inline support::ToyBody Increment(std::string key) {
   };
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -3,7 +3,7 @@
 #include "tests/engine/committer_fixture.h"
 #include "tests/support/clocks.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 class CommitterLoadTest : public testing::Test, protected CommitterFixture {
@@ -167,4 +167,4 @@ TEST_F(CommitterLoadTest, TheTimeoutsOfOthersDoNotBreakUpABatch) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

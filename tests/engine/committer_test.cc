@@ -7,7 +7,7 @@
 #include "tests/support/logs.h"
 #include "tests/support/poll.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using Kind = CommandOutcome::Kind;
@@ -416,4 +416,4 @@ TEST_F(CommitterTest, ADamagedAuditStopsWhatMustBeAudited) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -6,7 +6,7 @@
 #include "tests/support/status_matchers.h"
 #include "tests/support/toy_fold.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::kThings;
@@ -70,4 +70,4 @@ TEST_F(CompactionCheckTest, ANewerFloorAbortsTheStep) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

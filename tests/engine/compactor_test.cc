@@ -12,7 +12,7 @@
 #include "tests/support/status_matchers.h"
 #include "tests/support/toy_fold.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::kAudit;
@@ -342,4 +342,4 @@ TEST_F(FloorProofTest, RowsThatGoBackAreNoticed) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -14,7 +14,7 @@
 #include "tests/support/row_builder.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using std::chrono::hours;
@@ -384,4 +384,4 @@ TEST_F(ElectorTest, SignalsAreCalledOnceAndNotAfterTheyAreRemoved) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 TEST(FenceTest, AFencedErrorIsKnownByItsMarkAndNamesLeaseAndToken) {
@@ -20,4 +20,4 @@ TEST(FenceTest, NoOtherStatusIsFenced) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

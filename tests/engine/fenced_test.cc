@@ -4,7 +4,7 @@
 
 #include "tests/engine/committer_fixture.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::Soon;
@@ -89,4 +89,4 @@ TEST_F(FencedWriterTest, ADeadlineIsNoFence) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

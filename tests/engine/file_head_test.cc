@@ -5,7 +5,7 @@
 
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::StatusIs;
@@ -42,4 +42,4 @@ TEST(FileHeadTest, DamageAndAnotherVersionAreTold) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

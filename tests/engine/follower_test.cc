@@ -9,7 +9,7 @@
 #include "tests/support/status_matchers.h"
 #include "tests/support/toy_fold.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::AppendOne;
@@ -240,4 +240,4 @@ TEST_F(FollowerTest, AReplayGivesTheSameViewAsTheNews) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 TEST(FootprintTest, ReadsWritesAndPrefixesTouchWhatWasChanged) {
@@ -39,4 +39,4 @@ TEST(FootprintTest, WhatWasOnlyReadIsNoChange) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

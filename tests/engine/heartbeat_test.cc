@@ -10,7 +10,7 @@
 #include "tests/support/status_matchers.h"
 #include "tests/support/toy_fold.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::AppendOne;
@@ -179,4 +179,4 @@ TEST_F(HeartbeatTest, AnOutageThatEndsInAStoreThatDoesNotFitIsLoggedAgainOnce) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

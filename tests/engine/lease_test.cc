@@ -5,7 +5,7 @@
 #include "engine/timed_holder.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::StatusIs;
@@ -55,4 +55,4 @@ TEST(LeaseTest, NamesHoldersAndTimesHaveLimits) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -8,7 +8,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using testing::ElementsAre;
@@ -90,4 +90,4 @@ TEST(NewsPageTest, TheEarliestCutOfAllStreamsHolds) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,7 +5,7 @@
 #include "tests/support/clocks.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::StatusIs;
@@ -118,4 +118,4 @@ TEST_F(ProofTest, ACommitThatFailsDeniesWhoWaits) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

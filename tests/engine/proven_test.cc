@@ -13,7 +13,7 @@
 #include "tests/support/logs.h"
 #include "tests/support/poll.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::AppendOne;
@@ -193,4 +193,4 @@ TEST_F(ProvenTest, AThousandReadersShareTwoFlightsAndNoneMissesWhatWasCommittedB
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

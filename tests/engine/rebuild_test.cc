@@ -17,7 +17,7 @@
 #include "tests/support/status_matchers.h"
 #include "tests/support/toy_fold.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::AppendOne;
@@ -294,4 +294,4 @@ TEST_F(RebuildTest, HappensInTheBackgroundUntilTheStoreCanBeRead) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

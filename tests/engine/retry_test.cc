@@ -6,7 +6,7 @@
 #include "tests/engine/committer_fixture.h"
 #include "tests/support/poll.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::Ended;
@@ -198,4 +198,4 @@ TEST_F(FencedStreamTest, IsNotWrittenWithoutATerm) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

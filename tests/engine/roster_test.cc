@@ -4,7 +4,7 @@
 
 #include "engine/elector.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 TEST(RosterTest, ALiveReplicaTellsTheLeasesOfItsValidTerms) {
@@ -40,4 +40,4 @@ TEST(RosterTest, ALiveReplicaTellsTheLeasesOfItsValidTerms) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -3,7 +3,7 @@
 #include "tests/engine/committer_fixture.h"
 #include "tests/support/logs.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 class RoundsTest : public testing::Test, public CommitterFixture {
@@ -134,4 +134,4 @@ TEST_F(RoundsTest, TheNextOptimisticBatchConflictsWithEveryRound) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

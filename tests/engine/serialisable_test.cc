@@ -7,7 +7,7 @@
 #include "tests/engine/committer_fixture.h"
 #include "tests/support/seeded_random.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using State = std::map<std::string, std::string>;
@@ -145,4 +145,4 @@ TEST(SerialisableTest, ABatchGivesOnlyWhatSomeSerialOrderGives) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -9,7 +9,7 @@
 #include "tests/support/private_directory.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::StatusIs;
@@ -131,4 +131,4 @@ TEST_F(SnapshotFormatTest, BlocksCannotBeSwappedOrLeftOut) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -19,7 +19,7 @@
 #include "tests/support/status_matchers.h"
 #include "tests/support/toy_fold.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::AppendOne;
@@ -573,4 +573,4 @@ TEST_F(HistoryVerifierTest, AnEndThatIsGoneIsFound) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

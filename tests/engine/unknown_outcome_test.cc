@@ -5,7 +5,7 @@
 #include "engine/compactor.h"
 #include "tests/engine/committer_fixture.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using Kind = CommandOutcome::Kind;
@@ -196,4 +196,4 @@ TEST_F(UnknownOutcomeTest, IsCalledUnknownWhenTheStoreStaysAway) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -16,13 +16,14 @@ endif
 # wrappers.cc defines what takes the place of each.
 replaced_symbols = []
 foreach symbol : [
-  '_ZN6engine4halo6ThreadC1ENSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEESt8functionIFvvEE',
-  '_ZN6engine4halo6Thread4JoinEv', '_ZN6engine4halo7GiveWayEv',
+  '_ZN6engine7libhalo6ThreadC1ENSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE'
+    + 'St8functionIFvvEE',
+  '_ZN6engine7libhalo6Thread4JoinEv', '_ZN6engine7libhalo7GiveWayEv',
   'pthread_mutex_lock', 'pthread_mutex_trylock', 'pthread_mutex_unlock',
-  '_ZN6engine4halo7CondVar4WaitERNS0_5MutexE',
-  '_ZN6engine4halo7CondVar9WaitUntilERNS0_5MutexENS0_8DeadlineE',
+  '_ZN6engine7libhalo7CondVar4WaitERNS0_5MutexE',
+  '_ZN6engine7libhalo7CondVar9WaitUntilERNS0_5MutexENS0_8DeadlineE',
   '_ZNSt18condition_variable10notify_oneEv', '_ZNSt18condition_variable10notify_allEv',
-  '_ZN6engine4halo11SystemClockEv', 'RAND_bytes', 'fsync',
+  '_ZN6engine7libhalo11SystemClockEv', 'RAND_bytes', 'fsync',
   '_ZN3api14InstallOpenApiERNS_4HostERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE',
   '_ZN3api14InstallConsoleERNS_4HostERKNS_5FleetEPNS_6policy6SourceE']
   replaced_symbols += '-Wl,--wrap=' + symbol

@@ -19,19 +19,19 @@ namespace simulation::wrappers {
 // A Thread is one word, which is 0 unless it can be joined.
 static_assert(sizeof(engine::Thread) == sizeof(void*));
 void StartThread(Fiber*& thread, std::string name, std::function<void()> body) REPLACES(
-    "_ZN6engine4halo6ThreadC1ENSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE"
+    "_ZN6engine7libhalo6ThreadC1ENSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE"
     "St8functionIFvvEE");
-void JoinThread(Fiber*& thread) REPLACES("_ZN6engine4halo6Thread4JoinEv");
-void KeepPriority() REPLACES("_ZN6engine4halo7GiveWayEv");
+void JoinThread(Fiber*& thread) REPLACES("_ZN6engine7libhalo6Thread4JoinEv");
+void KeepPriority() REPLACES("_ZN6engine7libhalo7GiveWayEv");
 int LockMutex(int& mutex) REPLACES("pthread_mutex_lock");
 int TryMutex(int& mutex) REPLACES("pthread_mutex_trylock");
 int UnlockMutex(int& mutex) REPLACES("pthread_mutex_unlock");
-void Wait(void* condition, int& mutex) REPLACES("_ZN6engine4halo7CondVar4WaitERNS0_5MutexE");
+void Wait(void* condition, int& mutex) REPLACES("_ZN6engine7libhalo7CondVar4WaitERNS0_5MutexE");
 bool WaitUntil(void* condition, int& mutex, engine::Deadline deadline)
-    REPLACES("_ZN6engine4halo7CondVar9WaitUntilERNS0_5MutexENS0_8DeadlineE");
+    REPLACES("_ZN6engine7libhalo7CondVar9WaitUntilERNS0_5MutexENS0_8DeadlineE");
 void Signal(void* condition) REPLACES("_ZNSt18condition_variable10notify_oneEv");
 void SignalAll(void* condition) REPLACES("_ZNSt18condition_variable10notify_allEv");
-const engine::Clock& MachineClock() REPLACES("_ZN6engine4halo11SystemClockEv");
+const engine::Clock& MachineClock() REPLACES("_ZN6engine7libhalo11SystemClockEv");
 int FillRandomly(unsigned char* out, int size) REPLACES("RAND_bytes");
 int SkipSync(int descriptor) REPLACES("fsync");
 void SkipOpenApi() REPLACES(

@@ -14,9 +14,9 @@ namespace api {
 struct BudgetRule;
 }  // namespace api
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 class Budgets;
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo
 
 namespace api::controller {
 

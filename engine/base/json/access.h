@@ -7,7 +7,7 @@
 
 #include "engine/base/json/parser.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // A member's text; empty when it is not there or no text.
 inline std::string TextIn(const JsonObject& object, std::string_view member) {
@@ -30,4 +30,4 @@ inline std::string_view ViewOf(const boost::json::string& text) {
   return {text.data(), text.size()};
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -9,7 +9,7 @@
 
 #include "engine/base/json/text.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // UTF-16 order differs from byte order only where a character beyond U+FFFF (lead byte F0 to F4,
@@ -104,4 +104,4 @@ bool JsonEquals(const JsonValue& a, const JsonValue& b) {
   return CanonicalJson(a) == CanonicalJson(b);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -16,7 +16,7 @@
 #include "engine/base/json/number.h"
 #include "engine/base/json/parser.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 void AppendCanonicalJson(const JsonValue& value, std::string& out);
 std::string CanonicalJson(const JsonValue& value);
@@ -25,4 +25,4 @@ std::string CanonicalJson(const JsonValue& value);
 // equals `0`, `9007199254740993` and `9007199254740992` differ.
 bool JsonEquals(const JsonValue& a, const JsonValue& b);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

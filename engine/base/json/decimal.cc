@@ -7,7 +7,7 @@
 #include "engine/base/check.h"
 #include "engine/base/text.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // Takes the digits at the front of `text` off.
@@ -177,4 +177,4 @@ std::strong_ordering operator<=>(const Decimal& a, const Decimal& b) {
   return a.negative_ ? 0 <=> sizes : sizes;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

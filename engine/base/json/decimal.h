@@ -13,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class Decimal {
  public:
@@ -54,4 +54,4 @@ class Decimal {
   std::int64_t point_ = 0;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

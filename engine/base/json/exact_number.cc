@@ -10,7 +10,7 @@
 #include "engine/base/json/canonical.h"
 #include "engine/base/json/decimal.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 template <class Integer>
@@ -43,4 +43,4 @@ std::optional<JsonValue> ExactNumber(const std::string& text, double nearest) {
   return JsonValue(nearest);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

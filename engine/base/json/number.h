@@ -11,7 +11,7 @@
 
 #include "engine/base/check.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace json_number {
 
 // Lays `digits` (no point) out as ECMAScript does, with the decimal point after `point` digits.
@@ -79,4 +79,4 @@ inline void AppendJsonNumber(double number, std::string& out) {
   }
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

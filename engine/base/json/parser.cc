@@ -13,7 +13,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/json/exact_number.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 namespace json = boost::json;
@@ -242,4 +242,4 @@ JsonParse ParseJson(std::string_view text, JsonNumbers numbers, bool allow_nul) 
   return result;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -17,7 +17,7 @@
 
 #include <boost/json/value.hpp>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 // Objects keep the order in which their keys came.
 using JsonValue = boost::json::value;
@@ -59,4 +59,4 @@ enum class JsonNumbers {
 JsonParse ParseJson(std::string_view text, JsonNumbers numbers = JsonNumbers::kNearest,
                     bool allow_nul = false);
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

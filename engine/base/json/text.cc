@@ -5,7 +5,7 @@
 
 #include "engine/base/bytes.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 bool IsPlain(unsigned char c) {
@@ -83,4 +83,4 @@ void AppendJsonString(std::string_view text, std::string& out) {
   AppendQuotedJson(text, false, out);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

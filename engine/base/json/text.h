@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 void AppendJsonText(std::string_view text, std::string& out);
 // The same with every control character as `\u00xx`, as logs and resource documents have them.
@@ -24,4 +24,4 @@ void AppendInteger(Integer number, std::string& out) {
   out.append(digits.data(), end);
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

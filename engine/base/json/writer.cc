@@ -7,7 +7,7 @@
 #include "engine/base/json/canonical.h"
 #include "engine/base/json/text.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 void JsonWriter::Separate() {
   if (needs_comma_) {
@@ -105,4 +105,4 @@ JsonWriter& JsonWriter::Value(const JsonValue& value) {
   return *this;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

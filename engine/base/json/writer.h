@@ -19,7 +19,7 @@
 
 #include "engine/base/json/parser.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 class JsonWriter {
  public:
@@ -56,4 +56,4 @@ class JsonWriter {
   int depth_ = 0;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

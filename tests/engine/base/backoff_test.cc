@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 TEST(BackoffTest, APauseStartsAtTheFirstAndDoublesUpToTheLongest) {
@@ -33,4 +33,4 @@ TEST(BackoffTest, AnyNumberOfFailuresGivesAPauseWithinTheLimits) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

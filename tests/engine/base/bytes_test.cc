@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 TEST(BytesTest, IntegersAreLittleEndian) {
@@ -35,4 +35,4 @@ TEST(BytesTest, Utf8TakesWellFormedSequencesOnly) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

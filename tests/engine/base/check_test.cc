@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 TEST(CheckTest, TrueDoesNothing) {
@@ -16,4 +16,4 @@ TEST(CheckDeathTest, FalseNamesTheConditionAndItsPlace) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // From xxHash's own sanity table: XXH3 with seed 0 of nothing.
@@ -20,4 +20,4 @@ TEST(ChecksumTest, EveryBitCounts) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -4,7 +4,7 @@
 
 #include "engine/base/random.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 TEST(TimestampTest, IsShownInUtcWithoutTrailingZeros) {
@@ -38,4 +38,4 @@ TEST(UuidTest, IsOfVersionSevenAndSortsByTime) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

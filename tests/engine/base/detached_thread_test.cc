@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 [[noreturn]] void ExitWhileAThreadBlocks() {
@@ -18,4 +18,4 @@ TEST(DetachedThreadDeathTest, TheProcessExitsWithoutWaitingForIt) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 struct NumberedItem {
@@ -80,4 +80,4 @@ TEST(HasPlaceTest, NoTenantGetsTheLastPlacesOfTheReserve) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

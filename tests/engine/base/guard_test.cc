@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 #if HALO_MUTANTS
@@ -44,4 +44,4 @@ TEST(GuardDeathTest, IsTakenOutByItsIdAlone) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -6,7 +6,7 @@
 
 #include "tests/support/logs.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using testing::EndsWith;
@@ -73,4 +73,4 @@ TEST(LogFormatTest, FieldsCanBeCollected) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 std::string Quoted(std::string_view text) {
@@ -44,4 +44,4 @@ TEST(JsonStringTest, BytesThatAreNotUtf8AreReplaced) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 TEST(PercentTest, EscapesAreDecodedOnce) {
@@ -20,4 +20,4 @@ TEST(PercentTest, ABrokenEscapeIsKeptAndReported) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -9,7 +9,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 struct Pair {
@@ -229,4 +229,4 @@ TEST(PersistentTreeTest, KeepsNoReplacedOrErasedEntryAlive) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,7 +5,7 @@
 #include "engine/base/status_macros.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 constexpr Reason kAll[] = {Reason::kDiskFull,  Reason::kLockBusy,    Reason::kForbidden,
@@ -38,4 +38,4 @@ TEST(ReasonTest, SurvivesTheWayUpAndNewWords) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -11,7 +11,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::memory {
+namespace engine::memory::inline libhalo {
 namespace {
 
 using std::chrono::milliseconds;
@@ -125,4 +125,4 @@ TEST_F(RowLeasesTest, AnExpiryFromAClockThatWasSetBackCountsAsPassed) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::memory
+}  // namespace engine::memory::inline libhalo

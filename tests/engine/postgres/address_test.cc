@@ -6,7 +6,7 @@
 
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using support::StatusIs;
@@ -211,4 +211,4 @@ TEST(AddressTest, ADeadPeerIsNoticedSoon) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -7,7 +7,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using support::Session;
@@ -118,4 +118,4 @@ TEST_F(AppendProbeTest, LeavesNothingBehind) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -9,7 +9,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/row_builder.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using conformance::FromTheStart;
@@ -216,4 +216,4 @@ TEST_F(AskTest, AJournalThatIsGoneIsUnavailable) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

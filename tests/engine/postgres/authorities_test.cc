@@ -13,7 +13,7 @@
 #include "tests/support/pgbouncer.h"
 #include "tests/support/reserved_address.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using testing::AllOf;
@@ -95,4 +95,4 @@ TEST_F(AuthoritiesTest, AnUnknownAuthorityIsRefusedWithoutAdviceToStopVerifying)
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -7,7 +7,7 @@
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/toy_fold.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 class BacklogTest : public PostgresTest {
@@ -103,4 +103,4 @@ TEST_F(BacklogTest, AFollowerFoldsAndPublishesItOnceItBelievesTheStore) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -10,7 +10,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // These are the schemas that releases 0.4.0 and 0.6.0 know.
@@ -151,4 +151,4 @@ TEST_F(BarrierTest, NamesTheMissingRight) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

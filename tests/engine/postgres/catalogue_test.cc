@@ -3,7 +3,7 @@
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/poll.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using MissingStreamsTest = PostgresTest;
@@ -29,4 +29,4 @@ TEST_F(MissingStreamsTest, ARunningEngineRegistersThemOnceTheRestoreHasEnded) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 Duration Micros(std::int64_t count) {
@@ -41,4 +41,4 @@ TEST(ClockEstimateTest, AClockThatWasSetReplacesTheBounds) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -10,7 +10,7 @@
 #include "tests/support/postgres.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using support::PgBouncer;
@@ -138,4 +138,4 @@ TEST(PgBouncerTest, ComesBackAfterAKill) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -5,7 +5,7 @@
 #include "engine/postgres/leases.h"
 #include "tests/engine/postgres/plan.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using testing::HasSubstr;
@@ -68,4 +68,4 @@ TEST_F(CoordinationPlanTest, FewAndManyRowsToo) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -12,7 +12,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/process.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using conformance::FromTheStart;
@@ -111,4 +111,4 @@ TEST_F(DeadlineTest, AStoppedProcessWithTheLockKeepsOthersOutForFiveSecondsOnly)
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

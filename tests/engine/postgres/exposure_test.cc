@@ -7,7 +7,7 @@
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/logs.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using testing::AllOf;
@@ -164,4 +164,4 @@ TEST_F(ExposureTest, TheCureKeepsASecretOutOfTheLog) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

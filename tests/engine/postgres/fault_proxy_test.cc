@@ -6,7 +6,7 @@
 #include "tests/engine/postgres/litmus.h"
 #include "tests/support/poll.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using support::Answer;
@@ -155,4 +155,4 @@ TEST(OpenThroughAProxyTest, AConnectionThatBreaksWhileTheSchemaIsCheckedCountsAs
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

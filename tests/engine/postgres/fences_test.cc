@@ -7,7 +7,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using support::Session;
@@ -64,4 +64,4 @@ TEST_F(FencesTest, ARenewalPassesBetweenTwoWrites) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

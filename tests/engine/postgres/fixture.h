@@ -14,7 +14,7 @@
 #include "tests/support/postgres.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 inline constexpr char kLockTheJournal[] =
     "select pg_advisory_xact_lock('halo_journal'::regclass::oid::int4, 0)";
@@ -109,4 +109,4 @@ class PostgresTest : public testing::Test {
   std::unique_ptr<Engine> engine_;
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -5,7 +5,7 @@
 #include "engine/append_check.h"
 #include "tests/support/row_builder.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 class GuesserTest : public testing::Test {
@@ -85,4 +85,4 @@ TEST_F(GuesserTest, ThereIsNoGuessWhileOtherWritersKeepComingFirst) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

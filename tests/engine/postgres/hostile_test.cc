@@ -9,7 +9,7 @@
 #include "tests/support/pgbouncer.h"
 #include "tests/support/poll.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using conformance::FromTheStart;
@@ -168,4 +168,4 @@ INSTANTIATE_TEST_SUITE_P(Settings, HostileTest,
                          testing::Combine(testing::ValuesIn(kHostile), testing::Bool()), NameOf);
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -10,7 +10,7 @@
 #include "tests/support/process.h"
 #include "tests/support/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using std::chrono::minutes;
@@ -161,4 +161,4 @@ TEST_F(PostgresKeyValueTest, ATakeWhoseWaitForTheStandbyWasCutIsNoTake) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -17,7 +17,7 @@
 #include "tests/support/process.h"
 #include "tests/support/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using std::chrono::hours;
@@ -331,4 +331,4 @@ TEST_F(PostgresLeasesTest, RenewalsHaveAConnectionOfTheirOwn) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -12,7 +12,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/row_builder.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 class ListenerTest : public PostgresTest {
@@ -139,4 +139,4 @@ TEST_F(ListenerTest, TakesNoneOfOnlyFiveConnections) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -9,7 +9,7 @@
 #include "tests/support/session.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // The journal's lock, as the cases know it.
 inline constexpr char kLock[] = "select pg_advisory_xact_lock(7)";
@@ -44,4 +44,4 @@ class Litmus : public testing::Test {
   std::string url_;
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

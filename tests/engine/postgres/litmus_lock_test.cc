@@ -4,7 +4,7 @@
 #include "tests/support/pgbouncer.h"
 #include "tests/support/poll.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using support::Answer;
@@ -252,4 +252,4 @@ TEST_F(PoolerLitmus, StartupOptionsAreRefused) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

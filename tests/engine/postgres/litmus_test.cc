@@ -11,7 +11,7 @@
 
 #include "tests/support/poll.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using support::Answer;
@@ -344,4 +344,4 @@ TEST_F(SynchronousLitmus, CrashInTheWaitKeepsTheRow) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -7,7 +7,7 @@
 #include "tests/support/clocks.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using support::StatusIs;
@@ -79,4 +79,4 @@ TEST_F(LivesTest, ATableCanBeReplacedUnderAnOpenConnectionAndBePutBack) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

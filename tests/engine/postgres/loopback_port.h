@@ -10,7 +10,7 @@
 #include "engine/base/check.h"
 #include "engine/base/disk.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 struct LoopbackPort {
   // The kernel chooses the port.
@@ -29,4 +29,4 @@ struct LoopbackPort {
   std::uint16_t port = 0;
 };
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -9,7 +9,7 @@
 #include "tests/support/pgbouncer.h"
 #include "tests/support/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using support::SharedCluster;
@@ -254,4 +254,4 @@ TEST_F(MigrateTest, AnOwnerRemovesUsersDataFromTheStatisticsWithoutReadingATable
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -4,7 +4,7 @@
 
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using support::StatusIs;
@@ -75,4 +75,4 @@ TEST(MigrationFileTest, CommentsAndQuotedTextMayNameAnything) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // Time stands still.
@@ -40,4 +40,4 @@ TEST(NestedLimitsTest, ForEverFitsWhatPostgresTakes) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

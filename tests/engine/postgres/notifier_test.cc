@@ -6,7 +6,7 @@
 
 #include "tests/support/poll.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 bool CountReaches(const std::atomic<int>& count, int wanted,
@@ -56,4 +56,4 @@ TEST(NotifierTest, RepeatsAFailedSend) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

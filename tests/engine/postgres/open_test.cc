@@ -9,7 +9,7 @@
 #include "tests/support/process.h"
 #include "tests/support/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using conformance::FromTheStart;
@@ -168,4 +168,4 @@ TEST_F(LostDatabaseTest, AStandbysAnswerCountsForNothing) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

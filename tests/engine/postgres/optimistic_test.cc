@@ -11,7 +11,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using Optimistic = std::unique_ptr<OptimisticTransaction>;
@@ -323,4 +323,4 @@ TEST_F(OptimisticTest, AnUnrelatedWarningCostsNeitherTheOutcomeNorTheSession) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -13,7 +13,7 @@
 #include "engine/postgres/statements.h"
 #include "tests/engine/postgres/fixture.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 // `first`: what runs between begin and the statement.
 inline absl::StatusOr<std::string> PlanOf(const std::string& url, const Statements& statements,
@@ -40,4 +40,4 @@ inline absl::StatusOr<std::string> PlanOf(const std::string& url, const Statemen
   return plan;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -5,7 +5,7 @@
 
 #include "engine/postgres/rows.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 class PlanTest : public PostgresTest {
@@ -68,4 +68,4 @@ TEST_F(PlanTest, ThePrimaryKeyIsTheOnlyIndex) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -12,7 +12,7 @@
 #include "tests/support/logs.h"
 #include "tests/support/poll.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using support::StatusIs;
@@ -258,4 +258,4 @@ TEST_F(PoolTest, StatementsAreCountedAndSlowOnesToldOf) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -10,7 +10,7 @@
 #include "engine/base/thread.h"
 #include "tests/engine/postgres/fixture.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using support::StatusIs;
@@ -215,4 +215,4 @@ TEST_F(PresenceTest, APolicyThatHidesRowsIsAnErrorAndNoEmptyJournal) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -9,7 +9,7 @@
 #include "engine/postgres/session.h"
 #include "tests/engine/postgres/fixture.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 class ProviderTest : public PostgresTest {
@@ -134,4 +134,4 @@ TEST_F(ProviderTest, RequireSynchronousSaysWhereItDoesNotFit) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 TEST(QueryTimesTest, StatementsAreToldByWhatTheyDo) {
@@ -37,4 +37,4 @@ TEST(QueryTimesTest, SlowStatementsAreToldOfOnceASecond) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -7,7 +7,7 @@
 
 #include "engine/base/status_macros.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // Hands over pages whose clocks count from 0, and then fails.
@@ -44,4 +44,4 @@ TEST(ReadAheadTest, AnErrorOfTheSinkStopsTheReader) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

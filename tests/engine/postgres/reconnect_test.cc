@@ -9,7 +9,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using support::StatusIs;
@@ -87,4 +87,4 @@ TEST_F(ReconnectTest, ATimeThatWasTooShortSaysNothingAboutTheDatabase) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

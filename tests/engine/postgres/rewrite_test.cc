@@ -8,7 +8,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 class RewriteTest : public PostgresTest {
@@ -71,4 +71,4 @@ TEST_F(RewriteTest, AnExportThatWaitedForItHasEveryRow) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -12,7 +12,7 @@
 #include "tests/support/pgbouncer.h"
 #include "tests/support/toy_commands.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using OutcomeKind = CommandOutcome::Kind;
@@ -374,4 +374,4 @@ TEST_F(CommitterOnPostgresTest, WhatCameWithTheLockServesOnlyTheQuestionsThatItA
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

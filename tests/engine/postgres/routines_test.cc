@@ -12,7 +12,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 class RoutinesTest : public PostgresTest {
@@ -148,4 +148,4 @@ TEST_F(RoutinesTest, TheyNeverScanTheJournal) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -11,7 +11,7 @@
 #include "tests/support/logs.h"
 #include "tests/support/pgbouncer.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using support::StatusIs;
@@ -229,4 +229,4 @@ TEST(MigrationRightsTest, TheErrorNamesTheRightThatTheRoleLacks) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

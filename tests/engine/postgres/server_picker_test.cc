@@ -15,7 +15,7 @@
 #include "tests/support/pgbouncer.h"
 #include "tests/support/poll.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 TEST(ServerPickerTest, FollowsASwitchoverBehindTwoPoolers) {
@@ -142,4 +142,4 @@ TEST(ServerPickerTest, NeverFallsBackToTheFrozenCopyThatAMoveLeft) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -6,7 +6,7 @@
 #include "tests/support/poll.h"
 #include "tests/support/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 class SmallPoolerTest : public PostgresTest {
@@ -48,4 +48,4 @@ TEST_F(SmallPoolerTest, AWriteThatWaitsForALockLetsReadersThrough) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

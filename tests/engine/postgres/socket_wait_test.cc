@@ -15,7 +15,7 @@
 #include "tests/engine/postgres/loopback_port.h"
 #include "tests/support/certificate.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // Terminates TLS for one connection and writes each answer of the shared cluster in one piece.
@@ -138,4 +138,4 @@ TEST_F(TlsRecordTest, AWaitSeesDecryptedBytes) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -6,7 +6,7 @@
 #include "tests/engine/postgres/sqlstates.h"
 #include "tests/support/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 // The row of `fault` names the SQLSTATE that an insert into the journal ends with, if any.
@@ -57,4 +57,4 @@ TEST_F(SqlStateFaultTest, AnyErrorOfTheCommitToo) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -9,7 +9,7 @@
 #include "tests/engine/postgres/sqlstates.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 TEST(SqlStateTest, EachErrorHasOneMeaning) {
@@ -43,4 +43,4 @@ TEST(SqlStateTest, AStatusSaysWhatWasTriedAndWhatTheServerSaid) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -9,7 +9,7 @@
 
 #include "engine/postgres/sqlstate.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 
 struct SqlStateGroup {
   absl::StatusCode code;
@@ -58,4 +58,4 @@ inline std::vector<std::string> StatesOf(const SqlStateGroup& group) {
   return states;
 }
 
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -7,7 +7,7 @@
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/poll.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 constexpr char kWaiting[] = "select count(*) from pg_stat_activity where wait_event = 'SyncRep'";
@@ -108,4 +108,4 @@ TEST_F(StandbyWaitTest, WritesOutsideTheJournalGiveUpOnceACommitHasWaitedForLong
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

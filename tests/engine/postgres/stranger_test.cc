@@ -13,7 +13,7 @@
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using conformance::FromTheStart;
@@ -174,4 +174,4 @@ TEST_F(StrangerTest, AHeartbeatReadsNoneOfTheDeadOnes) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

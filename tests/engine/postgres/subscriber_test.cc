@@ -4,7 +4,7 @@
 #include "tests/support/pgbouncer.h"
 #include "tests/support/poll.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 class SubscriberTest : public PostgresTest {
@@ -65,4 +65,4 @@ TEST_F(SubscriberTest, IsRefusedWhenItAppearsBehindAPooler) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

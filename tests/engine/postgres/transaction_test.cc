@@ -9,7 +9,7 @@
 #include "tests/support/pgbouncer.h"
 #include "tests/support/poll.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 using conformance::FromTheStart;
@@ -287,4 +287,4 @@ TEST_F(SynchronousCommitTest, ACommitThatTakesLongerThanTheDeadlineIsUnknown) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

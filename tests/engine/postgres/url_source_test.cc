@@ -6,7 +6,7 @@
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/logs.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 TEST(UrlSourceTest, KeepsTheLastGoodUrlAndWarnsOnce) {
@@ -37,4 +37,4 @@ TEST(UrlSourceTest, ARefusedLoginIsRepeatedWithTheNewUrl) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

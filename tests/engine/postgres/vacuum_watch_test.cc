@@ -4,7 +4,7 @@
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/session.h"
 
-namespace engine::inline halo::postgres {
+namespace engine::postgres::inline libhalo {
 namespace {
 
 TEST(VacuumWatchTest, TellsHowLongAnotherRoleHasBlockedVacuum) {
@@ -34,4 +34,4 @@ TEST(VacuumWatchTest, TellsHowLongAnotherRoleHasBlockedVacuum) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::postgres
+}  // namespace engine::postgres::inline libhalo

@@ -13,7 +13,7 @@
 #include "tests/support/status_matchers.h"
 #include "tests/support/toy_checkpoints.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::kThings;
@@ -353,4 +353,4 @@ TEST(DecodePositionsTest, ReturnsOnlyAscendingRangesForRandomBytes) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

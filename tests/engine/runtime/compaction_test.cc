@@ -8,7 +8,7 @@
 #include "tests/support/row_builder.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 class CompactionTest : public testing::Test {
@@ -59,4 +59,4 @@ TEST_F(CompactionTest, OneServerOfAllDoesIt) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

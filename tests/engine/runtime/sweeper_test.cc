@@ -11,7 +11,7 @@
 #include "tests/support/row_builder.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using support::Soon;
@@ -95,4 +95,4 @@ TEST(SweeperTest, SweepsAgainAndAgainWhateverFails) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

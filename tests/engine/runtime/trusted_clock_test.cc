@@ -6,7 +6,7 @@
 #include "tests/support/clocks.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 // The fixture is the replica's clock.
@@ -136,4 +136,4 @@ TEST_F(TrustedClockTest, TheLastWriteStandsInForADamagedCheckpoint) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

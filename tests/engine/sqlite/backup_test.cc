@@ -12,7 +12,7 @@
 #include "tests/support/row_builder.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 namespace {
 
 using support::Soon;
@@ -84,4 +84,4 @@ TEST_F(BackupTest, ARestoreIsReportedOnceAsAChangedHistory) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

@@ -9,7 +9,7 @@
 #include "tests/support/status_matchers.h"
 #include "tests/support/toy_fold.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 namespace {
 
 using support::Soon;
@@ -146,4 +146,4 @@ TEST_F(DamagedFileTest, ACommitDoesNotBuildOnRowsThatAnotherProgramRemoved) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

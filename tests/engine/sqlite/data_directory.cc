@@ -11,7 +11,7 @@
 #include "tests/conformance/conformance.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 namespace {
 
 std::unique_ptr<support::PrivateDirectory> MakeDirectory() {
@@ -134,4 +134,4 @@ std::vector<std::string> Bytes(std::span<const Record> rows) {
   return bytes;
 }
 
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

@@ -14,7 +14,7 @@
 #include "engine/file/file.h"
 #include "tests/support/private_directory.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 
 // Does not wait for the disk: for tests of what is read back while the machine stays up.
 class HastyDisk : public Disk {
@@ -111,4 +111,4 @@ std::vector<Record> AllRows(Engine& engine);
 std::vector<std::string> Bytes(std::span<const Record> rows);
 std::vector<std::string> AllPayloads(Engine& engine);
 
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

@@ -13,7 +13,7 @@
 #include "tests/support/logs.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 namespace {
 
 using support::StatusIs;
@@ -196,4 +196,4 @@ TEST_F(DirectoryTest, SharedFoldersAreRefusedAndFuseGetsAWarning) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

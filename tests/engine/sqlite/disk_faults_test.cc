@@ -16,7 +16,7 @@
 #include "tests/support/seeded_random.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 namespace {
 
 using Kind = CommitOutcome::Kind;
@@ -220,4 +220,4 @@ TEST_F(PowerCutTest, AFrameReadBackAfterAFailedSyncIsSyncedBeforeItIsServed) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

@@ -11,7 +11,7 @@
 #include "tests/support/row_builder.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 namespace {
 
 using support::Soon;
@@ -157,4 +157,4 @@ TEST_F(Format1Test, ADirectoryWithBothFormatsIsRefused) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

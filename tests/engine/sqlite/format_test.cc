@@ -8,7 +8,7 @@
 #include "tests/support/row_builder.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 namespace {
 
 class DirectoryFormatTest : public testing::Test {
@@ -66,4 +66,4 @@ TEST_F(DirectoryFormatTest, RestoreBringsBackFormatOfBackup) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

@@ -22,7 +22,7 @@
 #include "tests/support/seeded_random.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 namespace {
 
 using conformance::kEvents;
@@ -248,4 +248,4 @@ TEST_F(FileJournalTest, AWriteLockOfAnotherProgramFailsWritesButNotReads) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

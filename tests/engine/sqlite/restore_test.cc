@@ -11,7 +11,7 @@
 #include "tests/support/logs.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo::file {
+namespace engine::file::inline libhalo {
 namespace {
 
 // Records the files as a crash before each change, and before each sync, would leave them.
@@ -172,4 +172,4 @@ TEST_F(RestoreBackupTest, TheCallerCanStopIt) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo::file
+}  // namespace engine::file::inline libhalo

@@ -3,7 +3,7 @@
 #include "engine/store/fetch.h"
 #include "tests/engine/store/fixture.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 TEST_F(LibraryTest, OneThreadKeepsTenThousandCallsInFlightAndMoreAreRefusedAtOnce) {
@@ -113,4 +113,4 @@ TEST_F(LibraryTest, TheWritesOfTenantsTakeTurns) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

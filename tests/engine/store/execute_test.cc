@@ -1,7 +1,7 @@
 #include "engine/outcome.h"
 #include "tests/engine/store/fixture.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 struct Receipt {
   std::string text;
@@ -120,4 +120,4 @@ TEST_F(LibraryTest, NoResultComesFromARoundWhoseCommitFailed) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -17,7 +17,7 @@
 #include "tests/support/row_builder.h"
 #include "tests/support/status_matchers.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 using absl::StatusCode;
 using support::StatusIs;
@@ -198,4 +198,4 @@ class LibraryTest : public testing::Test {
   std::unique_ptr<Store> store;
 };
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

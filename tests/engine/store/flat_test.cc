@@ -3,7 +3,7 @@
 #include "tests/engine/store/events_generated.h"
 #include "tests/engine/store/fixture.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using flat_test::Payment;
@@ -51,4 +51,4 @@ TEST_F(FlatTableTest, BytesThatDoNotVerifyNeverCommit) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

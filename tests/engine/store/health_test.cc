@@ -5,7 +5,7 @@
 #include "tests/engine/store/fixture.h"
 #include "tests/support/exposition.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 TEST_F(LibraryTest, AnyProcessSeesAJobsLeaderLagAndError) {
@@ -78,4 +78,4 @@ TEST(MetricsTextTest, LabelsStayText) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

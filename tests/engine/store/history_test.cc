@@ -2,7 +2,7 @@
 
 #include "tests/engine/store/fixture.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 TEST_F(LibraryTest, HistoryReadsOnlyTheKeysRecords) {
@@ -62,4 +62,4 @@ TEST_F(LibraryTest, HistoryRefusesARowOfAnotherHistory) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

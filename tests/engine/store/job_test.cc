@@ -2,7 +2,7 @@
 #include "engine/store/leased_job.h"
 #include "tests/engine/store/fixture.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 Decision AddToTotal(const Reader& state, const Record& event) {
@@ -219,4 +219,4 @@ TEST_F(LibraryTest, APageDoesNotOverwriteAResetThatCameWhileItWasSent) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

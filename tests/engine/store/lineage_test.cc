@@ -1,7 +1,7 @@
 #include "engine/store/own_streams.h"
 #include "tests/engine/store/fixture.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 class LibraryLineageTest : public LibraryTest {
@@ -65,4 +65,4 @@ TEST_F(LibraryLineageTest, StopsLeadingInAnotherStore) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

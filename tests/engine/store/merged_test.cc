@@ -5,7 +5,7 @@
 #include "engine/subscription.h"
 #include "tests/engine/store/fixture.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 std::vector<int> DrainNumbers(MergedSubscription& feed) {
@@ -133,4 +133,4 @@ TEST_F(LibraryTest, LeaderOfSeveralStreamsReactsInOrderAndCanGainAStream) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

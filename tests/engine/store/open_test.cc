@@ -7,7 +7,7 @@
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 class LibraryOpenTest : public testing::Test {
@@ -238,4 +238,4 @@ TEST_F(LibraryOpenTest, StartsFromASnapshotOfTheSameVersion) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

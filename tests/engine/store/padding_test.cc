@@ -10,7 +10,7 @@
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using testing::IsEmpty;
@@ -204,4 +204,4 @@ TEST_F(PaddingTest, AWriteThatComesBeforeThePaddingKeepsItsHistory) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -4,7 +4,7 @@
 #include "tests/engine/store/fixture.h"
 #include "tests/support/clocks.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 class PageCacheTest : public testing::Test {
@@ -82,4 +82,4 @@ TEST_F(PageCacheTest, KeepsNoEmptyPageAndAtMostSixteen) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

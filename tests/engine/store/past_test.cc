@@ -5,7 +5,7 @@
 #include "tests/engine/store/read_models.h"
 #include "tests/support/private_directory.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 class PastTest : public LibraryTest {
@@ -95,4 +95,4 @@ TEST_F(PastTest, AMissingStoreAnotherProgramsAndADamagedOneAreRefused) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

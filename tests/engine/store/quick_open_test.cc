@@ -3,7 +3,7 @@
 #include "engine/runtime/checkpoint_store.h"
 #include "tests/engine/store/fixture.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 TEST_F(LibraryTest, OpenSkipsReplacedStatesButNoEvents) {
@@ -57,4 +57,4 @@ TEST_F(LibraryTest, SubscriberWaitsUntilTheOlderAuditIsVerified) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -4,7 +4,7 @@
 
 #include "tests/engine/store/fixture.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 
 inline StateCodec<int> CodecOfNumbers(std::uint16_t version = 1) {
   return {.version = version,
@@ -59,4 +59,4 @@ absl::StatusOr<std::string> ReadRows(auto& store, const Model& model, const Rang
   return text;
 }
 
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -9,7 +9,7 @@
 #include "tests/support/private_directory.h"
 #include "tests/support/seeded_random.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using Numbers = std::map<std::string, int>;
@@ -203,4 +203,4 @@ TEST_F(ReadModelPropertyTest, EachEqualsOneThatIsComputedFromTheJournal) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

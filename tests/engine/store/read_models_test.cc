@@ -9,7 +9,7 @@
 #include "tests/support/private_directory.h"
 #include "tests/support/seeded_random.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 class ReadModelTest : public LibraryTest {
@@ -334,4 +334,4 @@ TEST_F(ReadModelTest, AStaleSnapshotOfADerivedTableIsFoundAndReplaced) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

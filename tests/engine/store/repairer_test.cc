@@ -5,7 +5,7 @@
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 bool WasLogged(const std::string& text) {
@@ -74,4 +74,4 @@ TEST_F(LibraryTest, TableGoesOnAfterItsFunctionRanOutOfMemory) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using Model = std::map<std::string, std::uint64_t>;
@@ -48,4 +48,4 @@ TEST(RowsBuilderTest, EverySnapshotKeepsTheRowsOfItsMoment) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

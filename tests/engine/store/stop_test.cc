@@ -8,7 +8,7 @@
 #include "tests/engine/store/fixture.h"
 #include "tests/support/fault_proxy.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 class LibraryOutageTest : public LibraryTest {
@@ -191,4 +191,4 @@ TEST_F(LibraryTest, LeaderAndCallbackMayStopTheStore) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

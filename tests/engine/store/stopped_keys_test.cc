@@ -3,7 +3,7 @@
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 StateCodec<int> NumberCodec() {
@@ -78,4 +78,4 @@ TEST_F(StoppedKeysTest, WithoutTheOptionTheOlderReleaseDoesNotStart) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -1,6 +1,6 @@
 #include "tests/engine/store/fixture.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 TEST_F(LibraryTest, SubscriptionResumesFromItsCheckpointAndWaitsForAPeer) {
@@ -87,4 +87,4 @@ TEST(CheckpointTest, ParsesOnlyWholeCheckpoints) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

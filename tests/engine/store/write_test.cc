@@ -5,7 +5,7 @@
 #include "tests/engine/store/fixture.h"
 #include "tests/support/seeded_random.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 Decision OnlyIf(bool condition, const Change& change) {
@@ -248,4 +248,4 @@ TEST_F(LibraryTest, RandomPutsAndRemovalsSurviveCompaction) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

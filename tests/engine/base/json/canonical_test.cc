@@ -14,7 +14,7 @@
 #include "engine/base/bytes.h"
 #include "engine/base/json/writer.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 std::string Canonical(std::string_view text) {
@@ -199,4 +199,4 @@ TEST(CanonicalJsonTest, OneChangedDigitIsNotEqual) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

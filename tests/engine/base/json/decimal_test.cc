@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 Decimal Number(std::string_view text) {
@@ -85,4 +85,4 @@ TEST(DecimalTest, ProductsAreExact) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -16,7 +16,7 @@
 
 #include "engine/base/json/canonical.h"
 
-namespace engine::inline halo {
+namespace engine::inline libhalo {
 namespace {
 
 using testing::HasSubstr;
@@ -168,4 +168,4 @@ TEST(JsonParserTest, AgreesWithThePublicSuite) {
 }
 
 }  // namespace
-}  // namespace engine::inline halo
+}  // namespace engine::inline libhalo

@@ -2,4 +2,4 @@
 next_migrations = custom_target('next_migrations',
   output: 'embedded_migrations.h',
   input: released_migrations + files('0009_next.sql'),
-  command: [python, embed, '@OUTPUT@', 'engine::inline halo::migrations', '@INPUT@'])
+  command: [python, embed, '@OUTPUT@', 'engine::migrations::inline libhalo', '@INPUT@'])
