@@ -6,10 +6,10 @@
 
 #include <absl/strings/str_format.h>
 
-#include "engine/base/cures.h"
 #include "engine/base/guard.h"
 #include "engine/base/reason.h"
-#include "engine/postgres/rights.h"
+#include "engine/base/status_macros.h"
+#include "engine/postgres/routines.h"
 #include "engine/postgres/write.h"
 
 namespace engine::postgres::inline libhalo {
@@ -40,12 +40,6 @@ const Statement kHolderSql{
     "  where d.datname = pg_catalog.current_database())"
     " and l.classid = 'halo_journal'::pg_catalog.regclass::pg_catalog.oid"
     " and l.objid = 0 and l.objsubid = 2"};
-
-// Returns those of the routines $1 that the role may not execute.
-const Statement kForbiddenRoutinesSql{
-    "",
-    "select r from pg_catalog.unnest($1::text[]) r"
-    " where not pg_catalog.has_function_privilege(r::pg_catalog.regproc::oid, 'execute')"};
 
 }  // namespace
 
@@ -81,21 +75,13 @@ absl::Status AppendProbe::Check(Connection& connection, const Statements& statem
     well_at_.reset();
   }
   const std::vector<Step> steps = {
-      {kTrySql, {}},
-      {kHolderSql, {}},
-      {kForbiddenRoutinesSql,
-       Params().Array(TextArray({std::begin(kRoutines), std::end(kRoutines)}))}};
+      {kTrySql, {}}, {kHolderSql, {}}, FindForbiddenRoutines(statements)};
   const absl::StatusOr<std::vector<Result>> results =
       WriteOn(connection, statements, steps, kTableLockTimeout, deadline);
   if (!GUARD("postgres.ready-append", results.ok())) {
     return results.status();
   }
-  if (GUARD_AGAINST("postgres.routines-right", results.ok() && results->at(2).rows() > 0)) {
-    return WithReason(Reason::kForbidden,
-                      absl::PermissionDeniedError(absl::StrFormat(
-                          "the role lacks execute on %s; run %s as the owner of the tables",
-                          results->at(2).Bytes(0, 0), CuresOfProgram().grant)));
-  }
+  RETURN_IF_ERROR(results.ok() ? CheckMayCallRoutines(results->at(2)) : absl::OkStatus());
   const std::string holder(results.ok() ? results->at(1).Bytes(0, 0) : "");
   if (absl::Status stuck = watch_.Saw(holder); !stuck.ok()) {
     return results->at(1).Bool(0, 1) ? WithReason(Reason::kStandbyAway, std::move(stuck)) : stuck;

@@ -24,6 +24,7 @@
 #include "engine/postgres/notifier.h"
 #include "engine/postgres/pool.h"
 #include "engine/postgres/presence.h"
+#include "engine/postgres/routines.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/session.h"
@@ -286,6 +287,10 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options&
   if (has_direct) {
     RETURN_IF_ERROR(CheckDirect(direct, options, *connection, schema));
   }
+  const RunOutcome forbidden = connection->Run({FindForbiddenRoutines(Statements(schema))},
+                                               Deadline::After(options.request_timeout));
+  RETURN_IF_ERROR(forbidden.status);
+  RETURN_IF_ERROR(CheckMayCallRoutines(forbidden.results[0]));
   WarnOfLoggedParameters(*connection, Deadline::After(options.request_timeout));
   Log(Severity::kInfo, "database opened",
       {{"schema", schema}, {"pooler", connection->pooled()}, {"direct", has_direct}});

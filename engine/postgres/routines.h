@@ -1,4 +1,4 @@
-// The settings that the database's routines take.
+// The right and the settings that a call of the database's routines needs.
 
 #pragma once
 
@@ -8,6 +8,11 @@
 #include "engine/postgres/statements.h"
 
 namespace engine::postgres::inline libhalo {
+
+// CheckMayCallRoutines takes the result of this step. It fails with kPermissionDenied and the cure
+// if the role may not execute one of the routines.
+Step FindForbiddenRoutines(const Statements& statements);
+absl::Status CheckMayCallRoutines(const Result& forbidden);
 
 // Adds the names and values of the settings. A direct session has all but `lock_ms` already.
 void AddRoutineSettings(const Connection& connection, const Statements& statements,

@@ -36,7 +36,7 @@ class RoutinesTest : public PostgresTest {
   }
 };
 
-TEST_F(RoutinesTest, ARoleWithoutExecuteIsNotReadyAndIsToldTheCure) {
+TEST_F(RoutinesTest, ARoleWithoutExecuteIsRefusedAndToldTheCure) {
   const std::string role = Value("select current_database()") + "_server";
   const Options as_role = OptionsFor(url() + "&user=" + role);
   Run("create role " + role + " login");
@@ -46,6 +46,8 @@ TEST_F(RoutinesTest, ARoleWithoutExecuteIsNotReadyAndIsToldTheCure) {
   Run("revoke execute on routine halo_append from public, " + role);
   EXPECT_THAT(store->CheckReady(Soon()).ToString(),
               testing::AllOf(testing::HasSubstr("execute on halo_append"), names_cure));
+  EXPECT_THAT(Open(support::Streams(), as_role),
+              support::StatusIs(absl::StatusCode::kPermissionDenied, names_cure));
   EXPECT_THAT(Inspect(as_role).value().missing_rights,
               testing::ElementsAre("execute on halo_append"));
   Run("revoke execute on all routines in schema public from public, " + role);
