@@ -123,9 +123,17 @@ absl::Status Apply(pqxx::transaction_base& work, const Migration& migration) {
 
 // Migrations 6 to 8 stop appends, and then wait for tables that a writer has read. That writer
 // would wait for them in turn. Waiting for the journal's lock holds nobody up.
-void WaitForWriters(pqxx::transaction_base& work) {
+//
+// Postgres ends an autovacuum only for a session that has waited a second, which is longer than DDL
+// may queue. So the first locks wait that long, in a mode that no reader or writer needs.
+void WaitForWriters(pqxx::transaction_base& work, const std::string& schema) {
   const auto timeout = work.exec("show lock_timeout")[0][0].as<std::string>();
   SetLocal(work, "lock_timeout", "2s");
+  for (const char* table : {"halo_journal", "halo_idempotency", "halo_kv"}) {
+    if (HasTable(work, schema, table)) {
+      work.exec(absl::StrFormat("lock table %s in share update exclusive mode", table));
+    }
+  }
   work.exec("select pg_catalog.pg_advisory_xact_lock('halo_journal'::regclass::oid::int4, 0)");
   SetLocal(work, "lock_timeout", timeout);
 }
@@ -144,7 +152,7 @@ absl::Status ApplyPending(pqxx::transaction_base& work, const std::string& schem
     ASSIGN_OR_RETURN(applied, ReadApplied(work, schema));
     if (GUARD_AGAINST("postgres.migration-takes-turn", std::ssize(applied) < kBarrierSchema) &&
         applied.size() < migrations.size()) {
-      WaitForWriters(work);
+      WaitForWriters(work, schema);
     }
   }
   for (const Migration& migration : migrations) {

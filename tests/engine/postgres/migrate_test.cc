@@ -7,6 +7,7 @@
 #include "engine/base/thread.h"
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/pgbouncer.h"
+#include "tests/support/poll.h"
 #include "tests/support/session.h"
 
 namespace engine::postgres::inline libhalo {
@@ -157,6 +158,27 @@ TEST_F(MigrateTest, EveryEarlierSchemaIsRefusedAndMigratesOverLeftOverObjects) {
     ASSERT_OK(Migrate(OptionsFor(url_))) << schema;
     EXPECT_OK(TryOpen());
   }
+}
+
+TEST_F(MigrateTest, EndsAnAutovacuumOfTheJournal) {
+  const auto cluster = support::PostgresCluster::Start(
+                           {.settings = {{"autovacuum", "on"}, {"autovacuum_naptime", "1"}}})
+                           .value();
+  const std::string url = cluster->Url("postgres");
+  ASSERT_OK(MigrateTo(MigrationsUpTo(7), OptionsFor(url), ""));
+  ASSERT_OK(Sql(url, R"sql(alter table halo_journal set (autovacuum_vacuum_cost_delay = 100,
+      autovacuum_vacuum_cost_limit = 1, autovacuum_vacuum_insert_threshold = 100);
+    insert into halo_journal select 1, n, n, null, null, 0, now(), 0, 0, repeat('x', 1000)::bytea
+      from generate_series(1, 20000) n)sql"));
+  const auto is_vacuumed = [&url] {
+    return SqlValue(url,
+                    "select count(*) from pg_stat_progress_vacuum"
+                    " where relid = 'halo_journal'::regclass")
+               .value() == "1";
+  };
+  ASSERT_TRUE(support::WaitFor(is_vacuumed, Soon(), std::chrono::milliseconds(50)));
+  EXPECT_OK(
+      MigrateTo(EmbeddedMigrations(), OptionsFor(url), "", {.patience = std::chrono::seconds(20)}));
 }
 
 TEST_F(MigrateTest, ASchemaAheadIsRefusedUnlessItAcceptsUs) {
