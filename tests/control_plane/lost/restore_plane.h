@@ -21,11 +21,9 @@ class RestorePlane : public LostPlane {
     }
     flags["scim-token-sha256-file"] = Write("scim", engine::ToHex(engine::Sha256Of("the-idp")));
     flags["cache-dir"] = PathOf("cache");
-    BeforeFirstStart();
     Start();
     ASSERT_EQ(a().Post("/api/v1/toggles/github-mcp/kill", kWhy).status, 200);
   }
-  virtual void BeforeFirstStart() {}
   void TearDown() override { a() = {}; }
 
   // Returns the number of the new backup.

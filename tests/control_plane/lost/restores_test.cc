@@ -1,12 +1,10 @@
 // A recovery repeats only what somebody did, and today's rules judge it.
 
 #include "engine/base/thread.h"
-#include "engine/file/file.h"
-#include "projections/kill_list.h"
+#include "schemas/streams.h"
 #include "tests/control_plane/clocks.h"
 #include "tests/control_plane/lost/restore_plane.h"
 #include "tests/support/fault_proxy.h"
-#include "tests/support/row_builder.h"
 
 namespace plane {
 namespace {
@@ -41,18 +39,24 @@ TEST_P(SecondRestoreTest, RemovesNothingThatTheFirstBackupLacked) {
 class LostRemovalTest : public RestorePlane {};
 ON_STORES(LostRemovalTest, "Files");
 
-// The first row has no lineage record, so an older release may write to this store.
-class RemovalBeforeFinishTest : public RestorePlane {
+class RemovalWithoutLineageTest : public RestorePlane {
  protected:
-  void BeforeFirstStart() override {
-    const auto files = Must(engine::file::Open(schemas::Streams(), {.dir = store->data_dir()}));
-    engine::Footprint unused;
-    const auto kill =
-        projections::ProposeKill({"old", true, "ops", ""}, projections::ProvenKillList(), unused);
-    support::AppendOne(files->journal(), schemas::kKillSwitchStream, "", kill.records[0].payload);
+  // Makes the history so far one of release 0.4.0, which added no lineage records, and saves it.
+  std::size_t SaveWithoutLineage() {
+    Must(a().server->Stop());
+    Must(support::RunToSuccess(
+        {.argv = {"sqlite3", store->data_dir() + "/halo.db",
+                  absl::StrFormat("delete from halo_journal where stream_id = %d",
+                                  Raw(schemas::kLineageStream))}},
+        engine::Deadline::After(std::chrono::minutes(1))));
+    std::filesystem::remove(store->data_dir() + "/streams");
+    std::filesystem::remove_all(flags["cache-dir"]);
+    const std::size_t backup = Save();
+    Start();
+    return backup;
   }
 };
-ON_STORES(RemovalBeforeFinishTest, "Files");
+ON_STORES(RemovalWithoutLineageTest, "Files");
 
 TEST_P(LostRemovalTest, KeepsASecondDenialWhenALaterBackupHasLiftedTheFirst) {
   const std::string user = AddUser(kAlice);
@@ -97,9 +101,9 @@ TEST_P(LostRemovalTest, IsListedIfAnotherBranchHasAddedTheMemberAgain) {
               testing::Contains("scim.group.remove-members"));
 }
 
-TEST_P(RemovalBeforeFinishTest, IsOnlyAppliedByItsIdWhenItIsUncertain) {
+TEST_P(RemovalWithoutLineageTest, IsOnlyAppliedByItsIdWhenItIsUncertain) {
   const std::string user = AddUser(kAlice);
-  const std::size_t backup = Save();
+  const std::size_t backup = SaveWithoutLineage();
   ASSERT_EQ(Scim("DELETE", user).status, 204);
   Restore(backup);
   const Answer list = a().Get("/api/v1/recovery");
@@ -114,9 +118,9 @@ TEST_P(RemovalBeforeFinishTest, IsOnlyAppliedByItsIdWhenItIsUncertain) {
   EXPECT_EQ(Scim("GET", user).status, 404);
 }
 
-TEST_P(RemovalBeforeFinishTest, DoesNotRecreateALeaverWhoWasDeletedAgain) {
+TEST_P(RemovalWithoutLineageTest, DoesNotRecreateALeaverWhoWasDeletedAgain) {
   const std::string user = AddUser(kAlice);
-  const std::size_t backup = Save();
+  const std::size_t backup = SaveWithoutLineage();
   ASSERT_EQ(Scim("DELETE", user).status, 204);
   flags["reapply-denials"] = "false";
   Restore(backup);
@@ -142,10 +146,10 @@ TEST_P(LostRemovalTest, IsListedAfterADetourThroughAnOlderBackup) {
   EXPECT_EQ(list.At("/writes/0/uncertain"), "true");
 }
 
-TEST_P(RemovalBeforeFinishTest, IsProvenByALaterEndOfAnotherStream) {
+TEST_P(RemovalWithoutLineageTest, IsProvenByALaterEndOfAnotherStream) {
   const std::string user = AddUser(kAlice);
   Cluster("later");
-  const std::size_t backup = Save();
+  const std::size_t backup = SaveWithoutLineage();
   ASSERT_EQ(Scim("DELETE", user).status, 204);
   Restore(backup);
   EXPECT_EQ(Scim("GET", user).status, 404);
