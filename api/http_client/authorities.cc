@@ -21,6 +21,7 @@ namespace api {
 namespace {
 
 constexpr std::size_t kMaxAuthorityFileBytes = std::size_t{16} << 20;
+constexpr char kUnusable[] = " is missing, unreadable or no valid PEM file";
 
 struct AuthoritySources {
   std::string file;
@@ -47,8 +48,7 @@ absl::Status AddAuthorityFile(const std::string& path, X509_STORE* store) {
   RETURN_IF_ERROR(CheckFileSize(path, kMaxAuthorityFileBytes));
   const bool is_loaded = X509_STORE_load_file(store, path.c_str()) == 1;
   ERR_clear_error();
-  return is_loaded ? absl::OkStatus()
-                   : absl::NotFoundError(path + " is missing, unreadable or no valid PEM file");
+  return is_loaded ? absl::OkStatus() : absl::NotFoundError(path + kUnusable);
 }
 
 // OpenSSL's own search of a folder would find only the files with hashed names. The system's folder
@@ -122,9 +122,9 @@ void TrustAuthorities(CURL* curl, const TransferRequest& request) {
   curl_easy_setopt(curl, CURLOPT_SSL_CTX_FUNCTION, AddAuthorities);
 }
 
-std::string CurlErrorText(CURLcode code) {
-  return code == CURLE_SSL_CACERT_BADFILE ? "a certificate of the CA file cannot be read"
-                                          : curl_easy_strerror(code);
+std::string CurlErrorText(CURLcode code, const std::string& ca_file) {
+  return code == CURLE_SSL_CACERT_BADFILE && !ca_file.empty() ? "the CA file " + ca_file + kUnusable
+                                                              : curl_easy_strerror(code);
 }
 
 }  // namespace api

@@ -33,7 +33,7 @@ std::string AnswerHeader(CURL* curl, const char* name);
 // Returns the wait that the last answer asks for, and starts that pause after a 403, 429 or 5xx.
 // Call it after a failed transfer too, whose headers may have arrived.
 engine::Duration ObeyRetryAfter(CURL* curl, const TransferRequest& request);
-// Says why a transfer failed.
-std::string CurlErrorText(CURLcode code);
+// Says why a transfer with this CA file failed.
+std::string CurlErrorText(CURLcode code, const std::string& ca_file);
 
 }  // namespace api

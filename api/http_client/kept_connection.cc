@@ -60,7 +60,7 @@ absl::StatusOr<TransferAnswer> KeptConnection::Call(const char* method,
   const engine::Duration wait = ObeyRetryAfter(curl, request);
   if (code != CURLE_OK && !answer.reader_is_done) {
     return absl::UnavailableError(answer.body.is_too_long ? "the answer is too long"
-                                                          : CurlErrorText(code));
+                                                          : CurlErrorText(code, request.ca_file));
   }
   return TransferAnswer{answer.status(), std::move(answer.body.text), wait};
 }

@@ -213,7 +213,8 @@ absl::StatusOr<TransferAnswer> TransferWith(const Curl& curl, const TransferRequ
     return absl::UnavailableError(request.url + ": the response headers did not arrive in time");
   }
   if (code != CURLE_OK) {
-    return absl::UnavailableError(absl::StrFormat("%s: %s", request.url, CurlErrorText(code)));
+    return absl::UnavailableError(
+        absl::StrFormat("%s: %s", request.url, CurlErrorText(code, request.ca_file)));
   }
   return AnswerOf(curl.get(), std::move(body.text), wait);
 }

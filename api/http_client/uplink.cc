@@ -18,8 +18,8 @@ constexpr int kSliceMs = 50;
 // Firewalls drop idle connections silently, and a write to such a connection would time out.
 constexpr engine::Duration kMaxIdle = std::chrono::seconds(30);
 
-absl::Status CurlStatus(CURLcode code) {
-  return code == CURLE_OK ? absl::OkStatus() : absl::UnavailableError(CurlErrorText(code));
+absl::Status CurlStatus(CURLcode code, const std::string& ca_file = "") {
+  return code == CURLE_OK ? absl::OkStatus() : absl::UnavailableError(CurlErrorText(code, ca_file));
 }
 
 absl::Status ConnectionClosed() {
@@ -118,7 +118,7 @@ class Uplink::Channel {
       curl_multi_poll(multi_, nullptr, 0, kSliceMs, nullptr);
     }
     const CURLMsg* done = curl_multi_info_read(multi_, &count);
-    return CurlStatus(done == nullptr ? CURLE_FAILED_INIT : done->data.result);
+    return CurlStatus(done == nullptr ? CURLE_FAILED_INIT : done->data.result, request.ca_file);
   }
 
   curl_socket_t Socket() const {
