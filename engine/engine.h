@@ -57,10 +57,11 @@ class Engine {
   // Returns how many streams the backend itself found with another history when it was opened.
   virtual std::uint64_t history_changes_at_open() const { return 0; }
 
-  // Makes the store refuse all earlier releases for good, also those that are running, and keeps it
-  // so after a restore (docs/reference/tables.md#the-version-barrier). Blocks, and fails as a write
-  // does. It may be repeated. A backend that stores nothing does nothing.
-  virtual absl::Status RaiseBarrier(Deadline /*deadline*/) { return absl::OkStatus(); }
+  // Makes the store refuse all earlier releases, also those that are running, and keeps it so after
+  // a restore or a failover (docs/reference/tables.md#the-version-barrier). Returns false, and
+  // writes nothing, if the barrier is raised already or nothing is stored. Blocks, and fails as a
+  // write does.
+  virtual absl::StatusOr<bool> RaiseBarrier(Deadline /*deadline*/) { return false; }
 
   // From now on, once another machine fails to answer within half a second, all calls fail at once.
   // A commit under way then has an unknown outcome. Never blocks. A local backend does nothing.

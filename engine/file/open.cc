@@ -55,11 +55,14 @@ class FileEngine final : public Engine {
   std::string backend() const override { return "file"; }
 
   // This process has the directory's lock, so no older release is running on it.
-  absl::Status RaiseBarrier(Deadline deadline) override {
-    const auto raise = [](sqlite::Connection& writer) {
-      return sqlite::RaiseFormat(writer, sqlite::kBarrierFormat);
+  absl::StatusOr<bool> RaiseBarrier(Deadline deadline) override {
+    bool is_new = false;
+    const auto raise = [&is_new](sqlite::Connection& writer) -> absl::Status {
+      ASSIGN_OR_RETURN(is_new, sqlite::RaiseFormat(writer, sqlite::kBarrierFormat));
+      return absl::OkStatus();
     };
-    return database_.Write(raise, deadline);
+    RETURN_IF_ERROR(database_.Write(raise, deadline));
+    return is_new;
   }
 
   absl::StatusOr<std::uint64_t> ClearFreeSpace(std::uint64_t done, Deadline deadline) override {
@@ -126,7 +129,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(const Catalogue& catalogue, Options
   RETURN_IF_ERROR(writer->Run("begin immediate"));
   ASSIGN_OR_RETURN(Catalogue merged, sqlite::MergeCatalogue(*writer, catalogue));
   if (!GUARD("sqlite.raises-format", false)) {
-    RETURN_IF_ERROR(sqlite::RaiseFormat(*writer, sqlite::kCurrentFormat));
+    RETURN_IF_ERROR(sqlite::RaiseFormat(*writer, sqlite::kCurrentFormat).status());
   }
   RETURN_IF_ERROR(writer->Run("commit"));
   ASSIGN_OR_RETURN(files.mark, sqlite::OpenMark(files.directory, merged.size()));

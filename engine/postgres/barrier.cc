@@ -7,16 +7,17 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
 #include "engine/postgres/schema.h"
 
 namespace engine::postgres::inline libhalo {
 
-absl::Status RaiseBarrierOn(const Source& source, const Result& applied) {
+absl::StatusOr<bool> RaiseBarrierOn(const Source& source, const Result& applied) {
   const auto is_raised = [](const AppliedMigration& migration) {
     return migration.min_binary_schema >= kBarrierSchema;
   };
   if (std::ranges::any_of(AppliedIn(applied), is_raised)) {
-    return absl::OkStatus();
+    return false;
   }
   std::vector<Step> steps;
   // The lock waits for an append that has passed the trigger already.
@@ -29,7 +30,8 @@ absl::Status RaiseBarrierOn(const Source& source, const Result& applied) {
               "update halo_schema_migrations set min_binary_schema = %1$d where version = %1$d",
               kBarrierSchema)};
   steps.push_back({raise, {}});
-  return WritePresent(source, std::move(steps), source.deadline.Remaining()).status();
+  RETURN_IF_ERROR(WritePresent(source, std::move(steps), source.deadline.Remaining()).status());
+  return true;
 }
 
 }  // namespace engine::postgres::inline libhalo

@@ -5,7 +5,7 @@
 
 #pragma once
 
-#include <absl/status/status.h>
+#include <absl/status/statusor.h>
 
 #include "engine/postgres/incarnation.h"
 
@@ -14,8 +14,8 @@ namespace engine::postgres::inline libhalo {
 // The row of this migration holds the barrier, in its min_binary_schema.
 inline constexpr int kBarrierSchema = 8;
 
-// Raises the barrier, unless `applied`, the result of Statements::applied, shows it raised. Fails
-// as a write does.
-absl::Status RaiseBarrierOn(const Source& source, const Result& applied);
+// Returns false if `applied`, the result of Statements::applied, shows the barrier raised already.
+// Fails as a write does.
+absl::StatusOr<bool> RaiseBarrierOn(const Source& source, const Result& applied);
 
 }  // namespace engine::postgres::inline libhalo

@@ -106,7 +106,7 @@ class PostgresEngine final : public Engine {
     return std::make_unique<Listener>(std::move(backend), target, stats_);
   }
 
-  absl::Status RaiseBarrier(Deadline deadline) override {
+  absl::StatusOr<bool> RaiseBarrier(Deadline deadline) override {
     return presence_.KeepBarrierRaised(deadline.EarlierOf(Deadline::After(request_timeout_)));
   }
 

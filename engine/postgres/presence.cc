@@ -86,7 +86,7 @@ absl::StatusOr<Pulse> PostgresPresence::Exchange(const Replica& self, Deadline d
   const Result& applied = written.results[kApplied];
   RETURN_IF_ERROR(CheckApplied(EmbeddedMigrations(), AppliedIn(applied)));
   if (GUARD_AGAINST("postgres.barrier-again", keeps_barrier_)) {
-    RETURN_IF_ERROR(RaiseBarrierOn({*lease, statements_, lives_, deadline}, applied));
+    RETURN_IF_ERROR(RaiseBarrierOn({*lease, statements_, lives_, deadline}, applied).status());
   }
   Pulse pulse;
   pulse.life = written.life;
@@ -100,13 +100,13 @@ absl::StatusOr<Pulse> PostgresPresence::Exchange(const Replica& self, Deadline d
   return pulse;
 }
 
-absl::Status PostgresPresence::KeepBarrierRaised(Deadline deadline) {
+absl::StatusOr<bool> PostgresPresence::KeepBarrierRaised(Deadline deadline) {
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kWrite, deadline));
   const Source source{*lease, statements_, lives_, deadline};
   ASSIGN_OR_RETURN(const Result applied, AskPresent(source, {statements_.applied, {}}));
-  RETURN_IF_ERROR(RaiseBarrierOn(source, applied));
+  ASSIGN_OR_RETURN(const bool is_new, RaiseBarrierOn(source, applied));
   keeps_barrier_ = true;
-  return absl::OkStatus();
+  return is_new;
 }
 
 }  // namespace engine::postgres::inline libhalo

@@ -28,8 +28,8 @@ class PostgresPresence final : public Presence {
   absl::StatusOr<Life> NoteLife(Deadline deadline) override;
   absl::StatusOr<Pulse> Beat(const Replica& self, Deadline deadline) override;
 
-  // Raises the version barrier. Each later beat does so again if a restore has lowered it.
-  absl::Status KeepBarrierRaised(Deadline deadline);
+  // Works as Engine::RaiseBarrier. Each later beat raises the barrier again if it finds it lowered.
+  absl::StatusOr<bool> KeepBarrierRaised(Deadline deadline);
 
  private:
   // The last acknowledged heartbeat. A database that no longer has it was restored.

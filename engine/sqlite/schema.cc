@@ -61,15 +61,16 @@ absl::Status BeginNewStore(Connection& connection) {
       "pragma page_size = 2048; pragma journal_mode = off; pragma synchronous = off; begin"));
   RETURN_IF_ERROR(connection.RunScript(
       absl::StrFormat("pragma application_id = %d; %s", kApplicationId, kTables)));
-  return RaiseFormat(connection, kCurrentFormat);
+  return RaiseFormat(connection, kCurrentFormat).status();
 }
 
-absl::Status RaiseFormat(Connection& connection, int format) {
+absl::StatusOr<bool> RaiseFormat(Connection& connection, int format) {
   ASSIGN_OR_RETURN(const std::int64_t present, connection.Number("pragma user_version"));
   if (GUARD_AGAINST("sqlite.keeps-format", present >= format)) {
-    return absl::OkStatus();
+    return false;
   }
-  return connection.RunScript(absl::StrFormat("pragma user_version = %d", format));
+  RETURN_IF_ERROR(connection.RunScript(absl::StrFormat("pragma user_version = %d", format)));
+  return true;
 }
 
 absl::Status CheckFormat(Connection& connection) {

@@ -14,8 +14,9 @@ inline constexpr int kBarrierFormat = 4;  // Engine::RaiseBarrier has been calle
 // Opens a transaction on an empty file and creates the tables. The caller commits and syncs.
 absl::Status BeginNewStore(Connection& connection);
 
-// Gives the file this format in the open transaction, unless it has a higher one.
-absl::Status RaiseFormat(Connection& connection, int format);
+// Gives the file this format in the open transaction, unless it has that or a higher one. Returns
+// whether it did.
+absl::StatusOr<bool> RaiseFormat(Connection& connection, int format);
 
 // Fails with kFailedPrecondition if the file is of another application or format.
 absl::Status CheckFormat(Connection& connection);

@@ -76,7 +76,7 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const OpenBackend& open,
   RETURN_IF_ERROR(core->Start(*engine, core->MakeSetup()));
   // This cannot be undone, so it waits until the store has proven to be the program's own.
   if (!GUARD("library.barrier", false)) {
-    RETURN_IF_ERROR(engine->RaiseBarrier(Deadline::Infinite()));
+    RETURN_IF_ERROR(engine->RaiseBarrier(Deadline::Infinite()).status());
   }
   Runtime& runtime = core->runtime();
   runtime.roster().SetHost(ProcessName());

@@ -109,7 +109,7 @@ TEST_F(BarrierTest, StopsEveryWriteOfThePrecedingReleaseInAPoolersSession) {
   expect_writes_to_give("");
 
   for (int repeat = 0; repeat < 2; ++repeat) {
-    ASSERT_OK(ours->RaiseBarrier(Soon()));
+    EXPECT_EQ(ours->RaiseBarrier(Soon()).value(), repeat == 0);
     support::AppendOne(ours->journal(), support::kEvents, "", "new");
     EXPECT_OK(ours->presence().Beat({"new", {}, {}}, Soon()));
     EXPECT_FALSE(ReleaseStarts(kPrecedingSchema));
@@ -123,7 +123,7 @@ TEST_F(BarrierTest, WaitsForAnAppendThatThePrecedingReleaseHasBegun) {
   ASSERT_OK(Migrate(OptionsFor(url())));
   Engine& ours = engine();
   ExpectWaitFor(kAsPreceding + kOlderAppend, kPrecedingSchema,
-                [&ours] { return ours.RaiseBarrier(Soon()); });
+                [&ours] { return ours.RaiseBarrier(Soon()).status(); });
 }
 
 TEST_F(BarrierTest, OnlyAnEngineThatRaisedItRaisesItAgainAfterARestore) {

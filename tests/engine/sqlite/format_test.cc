@@ -34,7 +34,8 @@ TEST_F(DirectoryFormatTest, OnlyAnOpenForWritingRaisesFormat2) {
 }
 
 TEST_F(DirectoryFormatTest, TheBarrierStaysThroughLaterOpens) {
-  ASSERT_OK(data_.Open()->RaiseBarrier(support::Soon()));
+  EXPECT_TRUE(data_.Open()->RaiseBarrier(support::Soon()).value());
+  EXPECT_FALSE(data_.Open()->RaiseBarrier(support::Soon()).value());
   EXPECT_EQ(StoredFormat(), "4");
   AppendEvent(*data_.Open(), "new");
   EXPECT_OK(OpenReadOnly(data_.path()));

@@ -368,7 +368,8 @@ std::vector<Work> MaintenanceWork() {
     return applied.ok() && applied->empty() ? Answer::kNoClaim : AnswerOf(applied.status());
   };
   const auto raise_barrier = [](Replica& replica, const Task&, Deadline deadline) {
-    return AnswerOf(replica.store().RaiseBarrier(deadline));
+    const absl::StatusOr<bool> is_new = replica.store().RaiseBarrier(deadline);
+    return is_new.value_or(true) ? AnswerOf(is_new.status()) : Answer::kNoClaim;
   };
   return {{.name = "version barrier",
            .prepare = LiftBarrier,
