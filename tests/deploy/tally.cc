@@ -11,7 +11,7 @@
 
 namespace {
 
-std::int64_t CountEvent(std::int64_t count, const engine::Record&) {
+std::int64_t AddToTally(std::int64_t count, const engine::Record&) {
   return count + 1;
 }
 
@@ -34,7 +34,7 @@ int main(int argc, char** argv) {
     std::cerr << "usage: tally WHERE\n";
     return 2;
   }
-  const engine::EventTable<std::int64_t> tallies(1, "tallies", CountEvent);
+  const engine::EventTable<std::int64_t> tallies(1, "tallies", AddToTally);
   const auto store = engine::Store::Open(argv[1], {tallies}, {.timeout = std::chrono::seconds(5)});
   std::cout << store.status() << '\n' << std::flush;
   if (!store.ok()) {

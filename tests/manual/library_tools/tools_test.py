@@ -135,6 +135,7 @@ class SoundStoreTest(StoreCase):
             os.chown(path, os.getuid(), os.getgid())
         database = Database(self.socket, self.folder / "url")
         database.sql((self.folder / dump).read_text())
+        output("halo-server", "migrate", *database.flags)
         return Directory(self.folder / directory), database
 
     def test_the_stores_of_the_released_library_verify(self):
