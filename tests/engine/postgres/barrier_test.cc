@@ -70,6 +70,8 @@ TEST_F(BarrierTest, MigrationStopsOlderReleasesButNotThePrecedingOne) {
   EXPECT_TRUE(older.Run(kUnlockedInsert).ok) << "a restore passes";
   EXPECT_TRUE(ReleaseStarts(kPrecedingSchema));
   EXPECT_TRUE(older.Run(kAsPreceding + kOlderAppend).ok);
+  EXPECT_EQ(Value("select min_binary_schema from halo_schema_migrations where version = 6"), "6")
+      << "the preceding release learns from this row that the older ones are locked out";
 }
 
 TEST_F(BarrierTest, TheAdviceToMigrateWarnsIfThatEndsTheWayBack) {
