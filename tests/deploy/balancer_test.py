@@ -3,7 +3,6 @@
 import contextlib
 import os
 import re
-import shutil
 import subprocess
 import sys
 import unittest
@@ -12,8 +11,7 @@ from builds import ROOT, run
 
 sys.path.append(str(ROOT / "tests/operations"))
 from machine import CLUSTERS, Folder, reserve_port, until  # noqa: E402
-from postgres import Postgres, move_to_postgres  # noqa: E402
-from runbook import blocks  # noqa: E402
+from postgres import start_on_one_postgres  # noqa: E402
 
 
 def requests_to(replica, method):
@@ -26,16 +24,10 @@ class BalancerTest(unittest.TestCase):
     def setUp(self):
         cleanup = self.enterContext(contextlib.ExitStack())
         programs = os.environ["HALO_BUILT_PROGRAMS"].split(":")
-        first, *others = self.replicas = [Folder(cleanup, programs) for _ in "abc"]
-        first.configure()
-        Postgres(cleanup, first)
-        move_to_postgres(first)
-        for replica in others:
-            for file in ("admin-tokens", "database-url"):
-                shutil.copy(first.etc / file, replica.etc)
-            replica.run(blocks("Move to Postgres")[-1])
+        self.replicas = [Folder(cleanup, programs) for _ in "abc"]
+        start_on_one_postgres(cleanup, self.replicas)
 
-        root, self.port = first.root, reserve_port(cleanup)
+        root, self.port = self.replicas[0].root, reserve_port(cleanup)
         run("openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=balancer",
             "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "halo.pem", "-out", "halo.pem",
             cwd=root)

@@ -8,7 +8,6 @@ import itertools
 import json
 import os
 import pathlib
-import shutil
 import sys
 import threading
 import unittest
@@ -17,8 +16,7 @@ from builds import RELEASED_COMMIT, ROOT, released_programs
 
 sys.path.append(str(ROOT / "tests/operations"))
 from machine import CLUSTERS, Folder, until  # noqa: E402
-from postgres import Postgres, move_to_postgres  # noqa: E402
-from runbook import blocks  # noqa: E402
+from postgres import start_on_one_postgres  # noqa: E402
 
 STORE = '--database-url-file "$etc/database-url"'
 ACTIONS = ("resource.create", "resource.patch", "experiment.kill")
@@ -122,14 +120,8 @@ class RollTest(unittest.TestCase):
         cleanup = self.enterContext(contextlib.ExitStack())
         self.old = released_programs()
         self.new = pathlib.Path(os.environ["HALO_BUILT_PROGRAMS"].split(":")[0]).absolute().parent
-        first, *others = self.replicas = [Folder(cleanup, list(self.old.iterdir())) for _ in "abc"]
-        first.configure()
-        Postgres(cleanup, first)
-        move_to_postgres(first)
-        for replica in others:
-            for file in ("admin-tokens", "database-url"):
-                shutil.copy(first.etc / file, replica.etc)
-            replica.run(blocks("Move to Postgres")[-1])
+        self.replicas = [Folder(cleanup, list(self.old.iterdir())) for _ in "abc"]
+        start_on_one_postgres(cleanup, self.replicas)
         self.clients = Clients(self.replicas)
 
     def test_no_acknowledged_write_is_lost_and_one_replica_can_go_back(self):

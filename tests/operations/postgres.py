@@ -103,3 +103,15 @@ class Postgres:
 def move_to_postgres(machine: Machine) -> None:
     for block in blocks("Move to Postgres"):
         machine.run(block)
+
+
+def start_on_one_postgres(cleanup: contextlib.ExitStack, replicas: Sequence[Machine]) -> None:
+    """Configures new machines as the replicas of one store, in a new Postgres."""
+    first, *others = replicas
+    first.configure()
+    Postgres(cleanup, first)
+    move_to_postgres(first)
+    for replica in others:
+        for file in ("admin-tokens", "database-url"):
+            shutil.copy(first.etc / file, replica.etc)
+        replica.run(blocks("Move to Postgres")[-1])
