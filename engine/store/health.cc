@@ -156,7 +156,9 @@ void AddOwnMetrics(StoreCore& core, const StoreHealth& health, Samples& metrics)
       add_stopped(image.table->derived[i], image.derived[i].fault);
     }
     for (std::size_t i = 0; i < image.indexes.size(); ++i) {
-      add_stopped(image.table->indexes[i], CheckComplete(image.indexes[i].entries));
+      add_stopped(image.table->indexes[i], image.stopped.empty()
+                                               ? CheckComplete(image.indexes[i].entries)
+                                               : image.CheckNoneStopped());
       if (const Stream& index = image.table->indexes[i]; index.definition().is_unique) {
         metrics.Gauge("halo_index_clashes", "Keys of the unique index that several rows have.",
                       image.indexes[i].clashes.size(), {{"index", index.name()}});

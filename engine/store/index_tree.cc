@@ -66,11 +66,6 @@ void IndexBuilder::Replace(const TableRow* before, const TableRow* after) {
   }
 }
 
-absl::Status IndexBuilder::Check() const {
-  const IndexEntry* refused = entries_.Find(IndexProbe({""}));
-  return refused == nullptr ? absl::OkStatus() : FaultOf(*refused);
-}
-
 void IndexBuilder::CountClash(const std::string& key, int change) {
   if (!is_unique_ || key.empty() || entries_.Find(IndexProbe{{key}}) == nullptr) {
     return;

@@ -100,8 +100,6 @@ class IndexBuilder {
   // keeps `before` alive during the call, and `after` for as long as its entries are used.
   void Replace(const TableRow* before, const TableRow* after);
 
-  // Fails as CheckComplete does.
-  absl::Status Check() const;
   IndexImage Snapshot() { return {entries_.Snapshot(), clashes_.Snapshot()}; }
 
  private:

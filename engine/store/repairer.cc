@@ -86,8 +86,9 @@ void Repairer::RebuildAfterLackOfMemory() {
   const ViewPtr view = runtime_.main().Last();
   for (const Stream& stream : streams_) {
     const StreamView& state = *view->Find(stream.id());
-    if (absl::IsDataLoss(state.health) && IsOutOfMemory(TableImage::In(*view, stream).failure)) {
-      runtime_.main().follower().Rebuild({&state.stream, 1}, state.health);
+    const absl::Status& failure = TableImage::In(*view, stream).failure;
+    if (IsOutOfMemory(failure) && !absl::IsUnavailable(state.health)) {
+      runtime_.main().follower().Rebuild({&state.stream, 1}, failure);
     }
   }
 }

@@ -24,6 +24,9 @@ void RowsBuilder::Put(TableRowPtr row) {
 
 void RowsBuilder::Erase(std::string_view key) {
   const std::optional<TableRowPtr> erased = tree_.Erase(key);  // `key` may point into it.
+  if (erased && observer_) {
+    observer_(erased->get(), nullptr);
+  }
   changed_.erase(key);
 }
 
@@ -37,6 +40,9 @@ TableTree::Snapshots RowsBuilder::Snapshot() {
   changed_.clear();
   std::ranges::sort(rows, TableOrder());
   for (TableRowPtr& row : rows) {
+    if (observer_) {
+      observer_(FindRowIn(tree_, row->key), row.get());
+    }
     tree_.Insert(std::move(row));
   }
   return tree_.Snapshot();

@@ -1,7 +1,7 @@
 // RowsBuilder keeps the rows of a table while records are folded into them.
 //
 // Nobody sees the rows between two snapshots. So changed rows wait in a hash table, and each enters
-// the tree once, however many records a replay folds into it.
+// the tree and the indexes once, however many records a replay folds into it.
 
 #pragma once
 
@@ -14,6 +14,11 @@ namespace engine::inline libhalo {
 // One thread; never blocks.
 class RowsBuilder {
  public:
+  // It gets a key's row in the tree, and the one that takes its place. Either may be null.
+  using Observer = std::function<void(const TableRow* before, const TableRow* after)>;
+
+  // `observer` is told of each change of the tree.
+  void SetObserver(Observer observer) { observer_ = std::move(observer); }
   void ContinueFrom(const TableTree::Snapshots& rows);
 
   // Returns the key's row, or null. It stays until the key is put or erased.
@@ -44,6 +49,7 @@ class RowsBuilder {
     mutable TableRowPtr row;
   };
 
+  Observer observer_;
   TableTree tree_;
   absl::flat_hash_set<Changed, KeyHash, SameKey> changed_;
 };

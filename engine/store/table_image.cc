@@ -42,9 +42,7 @@ const TableImage& TableImage::In(const View& view, const Stream& stream) {
 
 absl::Status TableImage::Save(const StatePartSink& sink) const {
   RETURN_IF_ERROR(failure);
-  if (!stopped.empty()) {
-    return (*stopped.begin())->fault;
-  }
+  RETURN_IF_ERROR(CheckNoneStopped());
   RETURN_IF_ERROR(SaveRows(table->stream, rows, sink));
   for (std::size_t i = 0; i < derived.size(); ++i) {
     RETURN_IF_ERROR(derived[i].fault);

@@ -22,6 +22,10 @@ struct TableImage final : ProjectionImage {
       : table(std::move(of)), indexes(table->indexes.size()), derived(table->derived.size()) {}
 
   const TableRow* Find(std::string_view key) const { return FindRowIn(rows, key); }
+  // Fails as the first stopped row. Its record could have given it any key in any index.
+  absl::Status CheckNoneStopped() const {
+    return stopped.empty() ? absl::OkStatus() : (*stopped.begin())->fault;
+  }
   // It leaves indexes and derived tables out, because processes may declare different ones.
   std::uint64_t StateDigest() const override { return digest; }
   absl::Status Save(const StatePartSink& sink) const override;
@@ -33,7 +37,7 @@ struct TableImage final : ProjectionImage {
   std::vector<IndexImage> indexes;
   std::vector<DerivedImage> derived;
   Position last = Position::kBeforeFirst;
-  // Why the whole table has stopped. One row may have lost its state then.
+  // Why the whole table has stopped. One row may have lost its state or its index keys then.
   absl::Status failure;
   bool is_from_snapshot = false;
   Tx purged = Tx::kBeforeFirst;  // Older snapshots have what a purge has removed.

@@ -7,7 +7,6 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/status_message.h"
 #include "engine/store/padding.h"
 #include "engine/store/rows_builder.h"
 #include "engine/store/user_code.h"
@@ -17,7 +16,12 @@ namespace {
 
 class TableProjection final : public Projection {
  public:
-  explicit TableProjection(TableImage image) : image_(std::move(image)) { TakeTreesOfImage(); }
+  explicit TableProjection(TableImage image) : image_(std::move(image)) {
+    TakeTreesOfImage();
+    if (!indexes_.empty()) {
+      rows_.SetObserver(std::bind_front(&TableProjection::Reindex, this));
+    }
+  }
 
   StreamId stream() const override { return table().stream.id(); }
 
@@ -28,7 +32,9 @@ class TableProjection final : public Projection {
   }
 
   absl::Status Apply(const Record& record) override {
-    image_.failure = Fold(record);
+    if (image_.failure.ok()) {
+      image_.failure = Fold(record);
+    }
     if (!image_.failure.ok()) {
       return RefusalOf(table().stream, record, image_.failure);
     }
@@ -37,8 +43,9 @@ class TableProjection final : public Projection {
   }
 
   std::shared_ptr<const ProjectionImage> Publish() override {
+    TableTree::Snapshots rows = rows_.Snapshot();
     auto image = std::make_shared<TableImage>(image_);
-    image->rows = rows_.Snapshot();
+    image->rows = std::move(rows);
     image->stopped = stopped_.Snapshot();
     std::ranges::transform(indexes_, image->indexes.begin(), &IndexBuilder::Snapshot);
     for (std::size_t i = 0; i < derived_.size(); ++i) {
@@ -63,8 +70,6 @@ class TableProjection final : public Projection {
     image_.is_from_snapshot = true;
     if (loading_) {
       derived_[*loading_].Put(std::make_shared<const TableRow>(std::move(row)));
-    } else if (const absl::Status indexed = SetIndexKeys(table(), row); !indexed.ok()) {
-      return absl::DataLossError(MessageOf(indexed));
     } else {
       const TableRow* same_key = rows_.Find(row.key);
       Replace(same_key, std::make_shared<const TableRow>(std::move(row)));
@@ -79,13 +84,6 @@ class TableProjection final : public Projection {
             absl::StrFormat("the snapshot lacks version %d of the derived table %s",
                             derived.definition().version, derived.name()));
       }
-    }
-    return absl::OkStatus();
-  }
-
-  absl::Status CheckReplayed() const override {
-    for (const IndexBuilder& index : indexes_) {
-      RETURN_IF_ERROR(table().stops_only_bad_keys ? absl::OkStatus() : index.Check());
     }
     return absl::OkStatus();
   }
@@ -115,10 +113,6 @@ class TableProjection final : public Projection {
       derived_[i].ContinueFrom(std::exchange(image_.derived[i].rows, {}));
     }
     published_ = image_.last;
-  }
-
-  bool StopsAll(const absl::Status& refusal) const {
-    return !table().stops_only_bad_keys || IsOutOfMemory(refusal);
   }
 
   bool IsUnshared(const TableRow* row) const {
@@ -162,7 +156,7 @@ class TableProjection final : public Projection {
       }
       if (const absl::Status folded = own_fault.ok() ? FoldDerived(i, record) : absl::OkStatus();
           !folded.ok()) {
-        RETURN_IF_ERROR(StopsAll(folded) ? folded : absl::OkStatus());
+        RETURN_IF_ERROR(IsOutOfMemory(folded) ? folded : absl::OkStatus());
         own_fault = RefusalOf(table().stream, record, folded);
       }
     }
@@ -175,25 +169,18 @@ class TableProjection final : public Projection {
         before != nullptr && definition().holds_events ? before->fault : absl::OkStatus();
     if (GUARD("library.stays-stopped", fault.ok())) {
       absl::StatusOr<TableRowPtr> row = EvolveRow(table(), before, record, IsUnshared(before));
-      if (row.ok() || StopsAll(row.status())) {
+      if (row.ok() || !table().stops_only_bad_keys || IsOutOfMemory(row.status())) {
         return row;
       }
       fault = RefusalOf(table().stream, record, row.status());
     }
     TableRow stopped{record.key, record.position, record.digest, 1, nullptr, std::move(fault)};
-    if (before != nullptr) {
-      stopped.records += before->records;
-      stopped.index_keys = before->index_keys;
-      stopped.index_fault = before->index_fault;
-    }
+    stopped.records += before == nullptr ? 0 : before->records;
     return std::make_shared<const TableRow>(std::move(stopped));
   }
 
   // `rows_` keeps `before` alive, so it changes last.
   void Replace(const TableRow* before, TableRowPtr after) {
-    for (IndexBuilder& index : indexes_) {
-      index.Replace(before, after.get());
-    }
     if (before != nullptr) {
       image_.digest -= Raw(before->digest);
       if (!before->fault.ok()) {
@@ -208,6 +195,15 @@ class TableProjection final : public Projection {
       rows_.Put(std::move(after));
     } else if (before != nullptr) {
       rows_.Erase(before->key);
+    }
+  }
+
+  void Reindex(const TableRow* before, const TableRow* after) {
+    if (after != nullptr && after->fault.ok() && image_.failure.ok()) {
+      image_.failure = SetIndexKeys(table(), *after);
+    }
+    for (IndexBuilder& index : indexes_) {
+      index.Replace(before, after);
     }
   }
 

@@ -62,11 +62,10 @@ absl::StatusOr<TableRowPtr> EvolveRow(const TableSpec& table, const TableRow* be
   auto row = std::make_shared<TableRow>();
   row->key = record.key;
   RETURN_IF_ERROR(FoldInto(*row, table.stream.definition(), before, record, may_consume));
-  RETURN_IF_ERROR(SetIndexKeys(table, *row));
   return row;
 }
 
-absl::Status SetIndexKeys(const TableSpec& table, TableRow& row) {
+absl::Status SetIndexKeys(const TableSpec& table, const TableRow& row) {
   row.index_keys.reserve(table.indexes.size());
   for (std::size_t i = 0; i < table.indexes.size(); ++i) {
     const Stream& index = table.indexes[i];

@@ -21,12 +21,12 @@ struct TableRow {
   Digest digest;
   std::uint64_t records;  // How many were folded into the state.
   Stream::Definition::State state;
-  // If this is an error, the key is stopped. It has no state, and its last good `index_keys`.
+  // If this is an error, the key is stopped. It has no state and no `index_keys`.
   absl::Status fault = absl::OkStatus();
   // They are sorted. An empty key says that the index has refused the state, for `index_fault`.
   // That is no reason to stop, because a later state may be fine, and only the present one counts.
-  std::vector<RowIndexKey> index_keys = {};
-  absl::Status index_fault = absl::OkStatus();
+  mutable std::vector<RowIndexKey> index_keys = {};
+  mutable absl::Status index_fault = absl::OkStatus();
 
   bool Has(const RowIndexKey& index_key) const {
     return std::ranges::binary_search(index_keys, index_key);
@@ -67,11 +67,12 @@ absl::Status RefusalOf(const Stream& stream, const Record& record, const absl::S
 // The functions below run the embedder's, and fail as those do. With `may_consume`, these may take
 // the state out of `before`, even if they then fail.
 
-// Returns the key's row after `record`, or null after a tombstone.
+// Returns the key's row after `record`, or null after a tombstone. It has no index keys yet.
 absl::StatusOr<TableRowPtr> EvolveRow(const TableSpec& table, const TableRow* before,
                                       const Record& record, bool may_consume = false);
-// Fails only for lack of memory.
-absl::Status SetIndexKeys(const TableSpec& table, TableRow& row);
+// Call it once, for the last of a key's states in a fold or a write, and before anybody else has
+// the row. Fails only for lack of memory.
+absl::Status SetIndexKeys(const TableSpec& table, const TableRow& row);
 
 absl::StatusOr<std::vector<std::string>> DerivedKeysOf(const Stream& derived, const Record& event);
 absl::StatusOr<TableRowPtr> EvolveDerivedRow(const Stream& derived, const std::string& key,

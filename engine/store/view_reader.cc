@@ -63,12 +63,19 @@ std::string FactOf(const Place& place, std::optional<std::string_view> index_key
   return fact.append(key);
 }
 
+absl::Status CheckIndexesKnown(const TableImage& image) {
+  RETURN_IF_ERROR(image.failure);
+  return GUARD("library.index-beside-stopped", false) ? absl::OkStatus() : image.CheckNoneStopped();
+}
+
 const Place* ViewReader::Locate(const Stream& declared) const {
   const absl::StatusOr<const Place*> place = declared_.Locate(declared);
   // Only a past state has a stream that is not healthy.
   absl::Status status = place.ok() ? view_.Find(declared.id())->health : place.status();
-  if (status.ok() && (*place)->kind == Place::Kind::kDerived) {
-    status = TableImage::In(view_, declared).derived[(*place)->slot].fault;
+  if (status.ok() && (*place)->kind != Place::Kind::kStream) {
+    const TableImage& image = TableImage::In(view_, declared);
+    status = (*place)->kind == Place::Kind::kDerived ? image.derived[(*place)->slot].fault
+                                                     : CheckIndexesKnown(image);
   }
   error_.Update(status);
   return status.ok() ? *place : nullptr;
@@ -214,21 +221,6 @@ void ViewReader::VisitRange(const Stream& of, IndexKey index_key, const Range& r
                         [&](const IndexEntry& entry) { return visit_row(*entry.key, *entry.row); });
 }
 
-// The record that has stopped a row may have changed its keys, so no count that has it is right.
-void ViewReader::CheckNoneStopped(const Place& place, IndexKey index_key,
-                                  std::string_view prefix) const {
-  const IndexProbe counted = ProbeOfPrefix(index_key, prefix);
-  for (const TableRowPtr& row : TableImage::In(view_, place.declared).stopped) {
-    const auto is_counted = [&](const RowIndexKey& own) {
-      return own.index == place.slot && counted.Compare({own.key, *row}) == 0;
-    };
-    if (place.kind == Place::Kind::kIndex ? std::ranges::any_of(row->index_keys, is_counted)
-                                          : row->key.starts_with(prefix)) {
-      return error_.Update(row->fault);
-    }
-  }
-}
-
 std::size_t ViewReader::CountRange(const Stream& of, IndexKey index_key,
                                    std::string_view prefix) const {
   const Place* place = LocateRows(of);
@@ -236,10 +228,14 @@ std::size_t ViewReader::CountRange(const Stream& of, IndexKey index_key,
     return 0;
   }
   TrackPrefix(*place, index_key, prefix);
-  CheckNoneStopped(*place, index_key, prefix);
-  return place->kind == Place::Kind::kIndex
-             ? CompleteEntriesOf(*place).Count(ProbeOfPrefix(index_key, prefix))
-             : RowsOf(*place, prefix).Count(KeyBound{prefix, true});
+  if (place->kind == Place::Kind::kIndex) {
+    return CompleteEntriesOf(*place).Count(ProbeOfPrefix(index_key, prefix));
+  }
+  const KeyBound counted{prefix, true};
+  if (const TableRowPtr* stopped = TableImage::In(view_, of).stopped.Find(counted)) {
+    error_.Update((*stopped)->fault);
+  }
+  return RowsOf(*place, prefix).Count(counted);
 }
 
 }  // namespace engine::inline libhalo

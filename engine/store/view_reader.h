@@ -59,15 +59,16 @@ class ViewReader final : public Reader {
   IndexTree::Snapshots EntriesOf(const Place& index) const;
   // It notes an error and returns no entries if the index is not complete.
   IndexTree::Snapshots CompleteEntriesOf(const Place& index) const;
-  void CheckNoneStopped(const Place& place, IndexKey index_key, std::string_view prefix) const;
 
   absl::Status Add(Change change, Trial& trial);
   absl::Status TryRecord(const Place& table, const TableRow* before, const Record& record,
                          Trial& trial);
   absl::Status TryDerived(const TableSpec& table, const Record& event, Trial& trial);
+  absl::Status TryIndexes(Trial& trial);
   void NoteIndexEntries(const TableSpec& table, const TableRow* before, const TableRow* after,
                         Trial& trial);
-  void SetRow(std::string fact, TableRowPtr row, Trial& trial);
+  void SetRow(const Place& place, std::string fact, const TableRow* before, TableRowPtr row,
+              Trial& trial);
   absl::Status CheckUnique(const Trial& trial) const;
 
   const Declarations& declared_;
@@ -81,6 +82,9 @@ class ViewReader final : public Reader {
   std::map<StreamId, std::uint64_t> counts_;  // Of `records_`.
   std::size_t bytes_ = 0;
 };
+
+// Fails unless this process knows what every row of the table is in its indexes.
+absl::Status CheckIndexesKnown(const TableImage& image);
 
 // Runs the embedder's function, and returns the first error of its reads.
 absl::Status RunRead(const ViewReader& state, const std::function<void(const Reader&)>& read);

@@ -43,9 +43,16 @@ bool IsKeyTaken(const Stream& index, const absl::Status& status) {
 }
 
 struct ViewReader::Trial {
+  // A row as it was before the decision.
+  struct Replaced {
+    const Place* place;
+    const TableRow* row;
+    std::optional<TableRowPtr> changed;  // What `changed_` had for it.
+  };
+
   std::size_t max_bytes;
-  // Each has a fact, and what `changed_` had for it before.
-  std::vector<std::pair<std::string, std::optional<TableRowPtr>>> replaced = {};
+  // The keys are facts. Nobody else has seen their present rows, so a fold may consume those.
+  std::map<std::string, Replaced> replaced = {};
   // These are the keys of unique indexes that a row has gained.
   std::map<const Place*, std::vector<std::string>> claims = {};
 };
@@ -65,6 +72,7 @@ absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide, std::size_
   for (auto change = changes.begin(); change != changes.end() && status.ok(); ++change) {
     status = Add(std::move(*change), trial);
   }
+  status = status.ok() ? TryIndexes(trial) : status;
   // Two rows may exchange their keys in one write.
   status = status.ok() ? CheckUnique(trial) : status;
   if (status.ok()) {
@@ -74,9 +82,9 @@ absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide, std::size_
     --counts_[records_.back().stream];
   }
   bytes_ = bytes_before;
-  for (; !trial.replaced.empty(); trial.replaced.pop_back()) {
-    if (auto& [fact, row] = trial.replaced.back(); row) {
-      changed_[fact] = *row;
+  for (const auto& [fact, replaced] : trial.replaced) {
+    if (replaced.changed) {
+      changed_[fact] = *replaced.changed;
     } else {
       changed_.erase(fact);
     }
@@ -137,32 +145,51 @@ absl::Status ViewReader::TryRecord(const Place& table, const TableRow* before, c
     context_->footprint.Write(FactOf(table, {}, ToHex(Raw(record.position))));
     return absl::OkStatus();
   }
-  const absl::StatusOr<TableRowPtr> evolved = EvolveRow(*table.table, before, record);
+  std::string fact = FactOf(table, {}, record.key);
+  const absl::StatusOr<TableRowPtr> evolved =
+      EvolveRow(*table.table, before, record, trial.replaced.contains(fact));
   if (!GUARD("library.trial", evolved.ok())) {
     return RefusalOfTrial(table.declared, evolved.status());
   }
-  TableRowPtr row = evolved.value_or(nullptr);
-  if (row != nullptr && !row->index_fault.ok()) {
-    return RefusalOfTrial(table.declared, row->index_fault);
-  }
-  NoteIndexEntries(*table.table, before, row.get(), trial);
-  SetRow(FactOf(table, {}, record.key), std::move(row), trial);
+  SetRow(table, std::move(fact), before, evolved.value_or(nullptr), trial);
   return absl::OkStatus();
 }
 
 absl::Status ViewReader::TryDerived(const TableSpec& table, const Record& event, Trial& trial) {
   for (const Stream& derived : table.derived) {
+    const auto keys = DerivedKeysOf(derived, event);
+    RETURN_IF_ERROR(keys.ok() ? keys.status() : RefusalOfTrial(table.stream, keys.status()));
     const Place& place = *declared_.Locate(derived).value();
-    if (!GUARD("library.derived-trial", false) &&
-        TableImage::In(view_, derived).derived[place.slot].fault.ok()) {
-      const auto keys = DerivedKeysOf(derived, event);
-      RETURN_IF_ERROR(keys.ok() ? keys.status() : RefusalOfTrial(table.stream, keys.status()));
-      for (const std::string& key : *keys) {
-        auto row = EvolveDerivedRow(derived, key, FindRow(place, key), event);
-        RETURN_IF_ERROR(row.ok() ? row.status() : RefusalOfTrial(table.stream, row.status()));
-        SetRow(FactOf(place, {}, key), *std::move(row), trial);
-      }
+    // A derived table with a fault has no states on which its second function could be tried.
+    if (GUARD("library.derived-trial", false) ||
+        !TableImage::In(view_, derived).derived[place.slot].fault.ok()) {
+      continue;
     }
+    for (const std::string& key : *keys) {
+      std::string fact = FactOf(place, {}, key);
+      const TableRow* before = FindRow(place, key);
+      auto row = EvolveDerivedRow(derived, key, before, event, trial.replaced.contains(fact));
+      RETURN_IF_ERROR(row.ok() ? row.status() : RefusalOfTrial(table.stream, row.status()));
+      SetRow(place, std::move(fact), before, *std::move(row), trial);
+    }
+  }
+  return absl::OkStatus();
+}
+
+// An index has only the state that a write leaves, and not those between its records.
+absl::Status ViewReader::TryIndexes(Trial& trial) {
+  for (const auto& [fact, replaced] : trial.replaced) {
+    const TableSpec& table = *replaced.place->table;
+    if (replaced.place->kind != Place::Kind::kStream || table.indexes.empty()) {
+      continue;
+    }
+    const TableRow* row = changed_.find(fact)->second.get();
+    if (row != nullptr) {
+      absl::Status indexed = SetIndexKeys(table, *row);
+      indexed.Update(row->index_fault);
+      RETURN_IF_ERROR(indexed.ok() ? indexed : RefusalOfTrial(table.stream, indexed));
+    }
+    NoteIndexEntries(table, replaced.row, row, trial);
   }
   return absl::OkStatus();
 }
@@ -190,20 +217,24 @@ void ViewReader::NoteIndexEntries(const TableSpec& table, const TableRow* before
   }
 }
 
-void ViewReader::SetRow(std::string fact, TableRowPtr row, Trial& trial) {
+void ViewReader::SetRow(const Place& place, std::string fact, const TableRow* before,
+                        TableRowPtr row, Trial& trial) {
   if (GUARD_AGAINST("library.tracks-writes", true)) {
     context_->footprint.Write(fact);
   }
   const auto [changed, is_first] = changed_.try_emplace(fact);
-  trial.replaced.emplace_back(std::move(fact),
-                              is_first ? std::nullopt : std::optional(changed->second));
+  trial.replaced.try_emplace(
+      std::move(fact),
+      Trial::Replaced{&place, before, is_first ? std::nullopt : std::optional(changed->second)});
   changed->second = std::move(row);
 }
 
+// A row whose state the index refuses has no key, so it cannot clash. It is checked when it gets
+// one.
 absl::Status ViewReader::CheckUnique(const Trial& trial) const {
   for (const auto& [index, keys] : trial.claims) {
+    RETURN_IF_ERROR(CheckIndexesKnown(TableImage::In(view_, index->declared)));
     const IndexTree::Snapshots entries = EntriesOf(*index);
-    RETURN_IF_ERROR(CheckComplete(entries));
     for (const std::string& key : keys) {
       TrackPrefix(*index, key, "");
       if (!GUARD("library.unique", entries.Count(IndexProbe{{key}}) <= 1)) {

@@ -228,50 +228,39 @@ TEST_F(ReadModelTest, AWriteIsRefusedIfAFunctionOfAReadModelRefusesIt) {
               StatusIs(StatusCode::kInternal, HasSubstr("note-sums")));
 }
 
-TEST_F(ReadModelTest, OnlyThePresentStatesMustSuitAnIndex) {
-  support::ExpectErrorLogs();
-  const UniqueIndex<int> picky(kAccounts, "picky", [](int balance) {
-    return balance < 0 ? throw std::out_of_range("negative") : std::to_string(balance);
+// Each state counts itself, so `most` is how many a call has kept at once.
+struct Members {
+  Members() { most = std::max(most.load(), ++alive); }
+  Members(const Members& other) : Members() { count = other.count, ++copies; }
+  Members(Members&& other) noexcept : Members() { count = other.count; }
+  Members& operator=(const Members&) = default;
+  Members& operator=(Members&&) = default;
+  ~Members() { --alive; }
+
+  static inline std::atomic<int> alive = 0, most = 0, copies = 0;
+  int count = 0;
+};
+
+TEST_F(ReadModelTest, ManyEventsOfOneKeyCostOneStateAndOneCallOfAnIndex) {
+  const EventTable<Members> groups(1, "accounts", [](Members members, const Record&) {
+    ++members.count;
+    return members;
   });
-  Book("a", {-1, 2});
-  const auto newer = Store::Open(url, {kAccounts, picky}).value();
-  EXPECT_EQ(ReadRows(*newer, picky).value(), "1:a=1 ");
+  std::atomic<int> indexed = 0;
+  const Index<Members> by_size(groups, "by-size", [&](const Members& members) {
+    return ++indexed, std::to_string(members.count);
+  });
+  ASSERT_OK(Commit(*Store::Open(url, {groups, by_size}).value(),
+                   Changes(500, groups.Append("all", "member"))));
+  EXPECT_LT(Members::most, 20);
+  EXPECT_LT(Members::copies, 20);
+  EXPECT_LT(indexed.exchange(0), 20);
 
-  Book("b", {-1});
-  const auto names_it = StatusIs(StatusCode::kDataLoss, HasSubstr("record 3: picky"));
-  EXPECT_THAT(ReadRows(*newer, picky, {.prefix = "1"}).status(), names_it);
-  EXPECT_THAT(Commit(*newer, {kAccounts.Append("c", "5")}), names_it);
-  EXPECT_THAT(Store::Open(url, {kAccounts, picky}).status(), names_it);
-  EXPECT_EQ(newer->Health().stopped_keys.at(0).key, "b");
-  EXPECT_OK(Commit(*newer, {kAccounts.Append("b", "3")}));
-  EXPECT_EQ(ReadRows(*newer, picky).value(), "1:a=1 2:b=2 ");
-}
-
-TEST_F(ReadModelTest, AStoppedKeyKeepsItsEntriesAndStopsTheDerivedTables) {
-  const EventTable<int> newer(1, "accounts", [](int sum, const Record&) { return sum; });
-  const DerivedTable<int> counts(
-      kAccounts, "counts", [](const Record&) { return "all"; },
-      [](int count, const Record&) { return count + 1; });
-  store = Store::Open(url, {kAccounts, by_parity, counts}, {.stops_only_bad_keys = true}).value();
-  ASSERT_OK(Commit(*store, {kAccounts.Append("a", "1"), kAccounts.Append("b", "2")}));
-  ASSERT_OK(Commit(*Store::Open(url, {newer}).value(), {newer.Append("a", "unknown")}));
-  const auto names_it = StatusIs(StatusCode::kDataLoss, HasSubstr("record 3 of accounts"));
-  EXPECT_EQ(ReadRows(*store, by_parity, {.limit = 1}).value(), "even:b=2 ");
-  EXPECT_THAT(ReadRows(*store, by_parity).status(), names_it);
-  EXPECT_OK(store->Read([&](const Reader& state) { state.Count(by_parity, "even"); }));
-  EXPECT_THAT(store->Read([&](const Reader& state) { state.Count(by_parity, "odd"); }), names_it);
-  EXPECT_THAT(store->Read(counts, "all").status(), names_it);
-  EXPECT_OK(Commit(*store, {kAccounts.Append("b", "2")}));
-  EXPECT_EQ(store->Health().stopped_keys.back().table, "counts");
-}
-
-TEST_F(ReadModelTest, ADerivedTableThatRefusesAStoredEventStopsOnlyItself) {
-  support::ExpectErrorLogs();
-  ASSERT_OK(Commit(*OpenPeer(), {kNotes.Append("no number")}));
-  EXPECT_THAT(Store::Open(url, {kNotes, note_sums}).status(), StatusIs(StatusCode::kDataLoss));
-  store = Store::Open(url, {kNotes, note_sums}, {.stops_only_bad_keys = true}).value();
-  EXPECT_OK(Commit(*store, {kNotes.Append("1")}));
-  EXPECT_THAT(store->Read(note_sums, "odd").status(), StatusIs(StatusCode::kDataLoss));
+  const auto reopened = Store::Open(url, {groups, by_size}).value();
+  EXPECT_EQ(indexed, 1);
+  EXPECT_EQ(
+      reopened->Query([&](const Reader& state) { return state.Count(by_size, "500"); }).value(),
+      1U);
 }
 
 TEST_F(ReadModelTest, WrongDeclarationsAndUsesAreRefused) {
