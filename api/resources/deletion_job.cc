@@ -58,12 +58,16 @@ absl::Status DeletionJob::Tick() {
   ASSIGN_OR_RETURN(projections::RuleContext rules, RulesOf(*kinds, "", {*view, view->at, unused}));
   rules.max_rule_steps = max_steps_;
   std::erase_if(paused_, [](const auto& one) { return one.second.HasPassed(); });
-  if (!HasDelays(rules.registry, rules.image)) {
-    return absl::OkStatus();
-  }
-  if (read_clock_at_.HasPassed() || api_.delay_clock->Estimate(api_.store).incarnation == 0) {
-    RETURN_IF_ERROR(api_.delay_clock->Read(api_.store).status());
+  const bool has_delays = HasDelays(rules.registry, rules.image);
+  // A deletion can follow the first delay's definition at once, and needs a reading by then.
+  if (read_clock_at_.HasPassed() ||
+      (has_delays && api_.delay_clock->Estimate(api_.store).incarnation == 0)) {
     read_clock_at_ = engine::Deadline::After(std::chrono::minutes(1));
+    api_.store.heartbeat().WaitForFirst(engine::Deadline::After(kServiceProbeTime));
+    RETURN_IF_ERROR(api_.delay_clock->Read(api_.store).status());
+  }
+  if (!has_delays) {
+    return absl::OkStatus();
   }
   const projections::DelayStart now = api_.delay_clock->Estimate(api_.store);
   // After a clock was ahead, the rows' time stands still in the future.

@@ -68,6 +68,16 @@ TEST_P(DeletionDelayTest, ADeletionWaitsAndCanBeTakenBack) {
   EXPECT_EQ(at_once.At("/generation") + at_once.At("/delete_after"), "2<absent>");
 }
 
+TEST_P(DeletionDelayTest, ADeletionRightAfterTheFirstDelayKeepsItsSchedule) {
+  Start();
+  Send(a(), "PUT", kKind, Database(R"(,"required_adapters":["one"])"));
+  const std::string href = Create(a(), "main", "{}", As(kCarol)).At("/href");
+  Define("1s");
+  Send(a(), "DELETE", href);
+  ASSERT_TRUE(support::WaitFor([&] { return Has(href, "/deleted_time"); }, support::Soon()));
+  EXPECT_THAT(a().Get(href + "/history").body, testing::Not(HasSubstr("postponed")));
+}
+
 TEST_P(DeletionDelayTest, AnUndoCancelsARepeatedDeletion) {
   Start();
   Send(a(), "PUT", kKind, Database(R"(,"deletion_delay":"1s")"));
