@@ -195,7 +195,6 @@ void Committer::CommitOptimistic(OptimisticTransaction& transaction, Batch batch
   const Duration sent = options_.clock->SinceBoot();
   const auto [outcome, found] = transaction.CommitIf(
       assumed, batch.rows(), batch.answers(), batch.EarliestDeadline(), [&] { FinishAll(left); });
-  estimate_->Note(options_.clock->SinceBoot() - sent);
   FinishAll(left);
   if (outcome.kind == CommitOutcome::Kind::kFailed) {
     return Missed(batch, assumed, found);
@@ -271,6 +270,7 @@ void Committer::NoteBranch(const Batch& batch) const {
 
 void Committer::NoteCommit(const Origin& origin, Duration began, Duration sent) const {
   const Duration ended = options_.clock->SinceBoot();
+  estimate_->Note(ended - sent, ended);
   if (options_.times != nullptr) {
     options_.times->Add(ended - began, ended);
   }
@@ -316,7 +316,6 @@ void Committer::RunTransaction(Deadline patience) {
     outcome = (*transaction)->Commit(batch.EarliestDeadline());
   }
   transaction->reset();
-  estimate_->Note(options_.clock->SinceBoot() - sent);
   EndHeldAnswers(batch, outcome);
   if (batch.empty()) {
     return;
@@ -452,11 +451,12 @@ Batch Committer::NewBatch(const Question& question, absl::Status audit_health) c
   return batch;
 }
 
-// A command with a short timeout still gets its try, unless it has spent most of it waiting.
-bool Committer::IsTooLate(const PendingCommand& pending, Duration needed) const {
+bool Committer::IsTooLate(const PendingCommand& pending) const {
+  const Duration now = options_.clock->SinceBoot();
   const Duration left = pending.command->deadline().Remaining();
-  return GUARD_AGAINST("committer.too-late", left > Duration::zero() && left < needed) &&
-         GUARD("committer.short-timeout", left < options_.clock->SinceBoot() - pending.arrived);
+  return GUARD_AGAINST(
+      "committer.too-late",
+      left > Duration::zero() && left < estimate_->Needed(now - pending.arrived, now));
 }
 
 // Leaves in `commands` what belongs to a later batch.
@@ -466,17 +466,16 @@ void Committer::JudgeAll(Commands& commands, const View& view, const LockedState
       GUARD("committer.batch-time", !options_.batch_time)
           ? Deadline::Infinite()
           : Deadline::After(options_.batch_time.value_or(Duration()), *options_.clock);
-  const Duration needed = estimate_->Needed();
   Commands later;
   Counters seen;
   for (bool is_open = true; is_open && !commands.empty();) {
     PendingCommand pending = std::move(commands.front());
     commands.pop_front();
     const bool alone = pending.stage == Stage::kAlone;
-    if (IsTooLate(pending, needed)) {
+    if (IsTooLate(pending)) {
       ++seen.too_late;
-      pending.command->Finish({.why = absl::DeadlineExceededError(
-                                   "the write has waited too long to commit before its deadline")});
+      pending.command->Finish(
+          {.why = absl::DeadlineExceededError("the write has too little time left to commit")});
     } else if (alone && !batch.empty()) {
       later.push_back(std::move(pending));
     } else {
@@ -535,7 +534,8 @@ void Committer::Failed(Batch& batch, const absl::Status& why) {
   // The command with the earliest deadline leaves, so the others cannot fail by it again.
   const bool is_timeout = GUARD_AGAINST("committer.others-timeout", batch.size() > 1) &&
                           IsTheStoresFault(why) &&
-                          batch.EarliestDeadline().Remaining() < estimate_->Needed();
+                          batch.EarliestDeadline().Remaining() <
+                              estimate_->Needed(Duration::max(), options_.clock->SinceBoot());
   if (is_key_kept || is_timeout) {
     Commands again;
     for (PendingCommand& pending : batch.TakeBack()) {

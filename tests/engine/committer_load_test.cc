@@ -135,6 +135,25 @@ TEST_F(CommitterLoadTest, ANewCommandWithAShortTimeoutIsTried) {
   EXPECT_EQ(CountCommitted(RunAll()), 1);
 }
 
+TEST_F(CommitterLoadTest, ATimeoutThatIsShorterThanACommitJoinsNoBatchUntilThatIsForgotten) {
+  MakeCommitsTake(50);
+  OpenHeld();
+  for (int i = 0; i < 3; ++i) {
+    SubmitFor("", PutAlways("slow", "v"));
+    RunAll();
+  }
+  Submit(PutAlways("a", "v"), In(40));
+  EXPECT_THAT(RunAll().back().why, support::StatusIs(absl::StatusCode::kDeadlineExceeded));
+  Submit(PutAlways("a", "v"), In(60));
+  EXPECT_EQ(CountCommitted(RunAll()), 4);
+  EXPECT_EQ(committer_->counters().too_late, 1U);
+
+  MakeCommitsTake(1);
+  clock.Advance(Milliseconds(3000));
+  Submit(PutAlways("a", "v"), In(40));
+  EXPECT_EQ(CountCommitted(RunAll()), 5);
+}
+
 TEST_F(CommitterLoadTest, SlowCommitsRaiseTheTimeThatACommandNeeds) {
   MakeCommitsTake(400);
   OpenHeld();
