@@ -4,7 +4,6 @@
 #include <charconv>
 #include <limits>
 #include <optional>
-#include <set>
 
 #include <absl/strings/str_format.h>
 
@@ -49,7 +48,7 @@ bool MayBeCompacted(const StreamSpec& spec) {
 }
 
 absl::Status ReadRetention(const Catalogue& catalogue, std::string_view item,
-                           std::set<StreamId>& named, Retentions& retentions) {
+                           Retentions& retentions) {
   const std::size_t equals = std::min(item.find('='), item.size());
   const std::string_view name = item.substr(0, equals);
   const std::string_view age = item.substr(std::min(equals + 1, item.size()));
@@ -61,14 +60,10 @@ absl::Status ReadRetention(const Catalogue& catalogue, std::string_view item,
     return absl::InvalidArgumentError(
         absl::StrFormat("stream %s is never compacted: it keeps every record", name));
   }
-  if (!named.insert(spec->id).second) {
+  if (retentions.contains(spec->id)) {
     return absl::InvalidArgumentError(absl::StrFormat("stream %s appears twice", name));
   }
-  if (age == "never") {
-    retentions.erase(spec->id);
-    return absl::OkStatus();
-  }
-  const std::optional<Duration> parsed = ParseAge(age);
+  const std::optional<Duration> parsed = age == "never" ? Duration::zero() : ParseAge(age);
   if (!parsed.has_value()) {
     return absl::InvalidArgumentError(
         absl::StrFormat("\"%s\" is not an age like 30d, 12h, 15m, 90s or never", age));
@@ -97,11 +92,10 @@ Retentions DefaultRetentions(const Catalogue& catalogue) {
 }
 
 absl::StatusOr<Retentions> ParseRetentions(const Catalogue& catalogue, std::string_view text) {
-  Retentions retentions = DefaultRetentions(catalogue);
-  std::set<StreamId> named;
+  Retentions retentions;
   while (!text.empty()) {
     const std::size_t comma = std::min(text.find(','), text.size());
-    RETURN_IF_ERROR(ReadRetention(catalogue, text.substr(0, comma), named, retentions));
+    RETURN_IF_ERROR(ReadRetention(catalogue, text.substr(0, comma), retentions));
     text.remove_prefix(std::min(comma + 1, text.size()));
   }
   return retentions;

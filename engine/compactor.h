@@ -31,7 +31,7 @@ using Retentions = std::map<StreamId, Duration>;
 // What the catalogue says.
 Retentions DefaultRetentions(const Catalogue& catalogue);
 
-// `resources=30d,statuses=12h` over the catalogue's own; `never` keeps them for ever. Fails with
+// Reads `resources=30d,statuses=12h`, and gives zero for `never`. Fails with
 // kInvalidArgument, naming the item, also when a stream is there twice.
 absl::StatusOr<Retentions> ParseRetentions(const Catalogue& catalogue, std::string_view text);
 

@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -38,6 +39,7 @@ class Stream {
 
     StreamSpec spec;
     bool holds_events = true;
+    bool names_retention = false;  // Otherwise that of `spec` is only the default.
     // `before` is null for a new key.
     std::function<absl::StatusOr<State>(const void* before, const Record&)> evolve = {};
     std::uint16_t version = 1;
@@ -184,22 +186,36 @@ class StateTable : public Table<State> {
   // It gets no earlier state, because compaction removes the records which led to that.
   using Decode = std::function<absl::StatusOr<State>(const Record& record)>;
 
-  // Replaced records stay for `retention`, or for ever if that is zero.
-  StateTable(std::uint32_t number, std::string name, Decode decode,
-             Duration retention = std::chrono::days(30), StateCodec<State> codec = {})
-      : Table<State>(
-            {.spec = {.id = StreamId{number}, .name = std::move(name), .retention = retention},
-             .holds_events = false},
-            [decode = std::move(decode)](const State* /*before*/, const Record& record) {
-              return decode(record);
-            },
-            std::move(codec)) {}
+  // Replaced records stay for as long as the store has recorded for this table, or else for 30
+  // days.
+  StateTable(std::uint32_t number, std::string name, Decode decode, StateCodec<State> codec = {})
+      : StateTable({StreamId{number}, std::move(name)}, {}, std::move(decode), std::move(codec)) {}
+  // They stay for `retention`, or for ever if that is zero. Store::Open records it for all
+  // processes.
+  StateTable(std::uint32_t number, std::string name, Decode decode, Duration retention,
+             StateCodec<State> codec = {})
+      : StateTable({StreamId{number}, std::move(name)}, retention, std::move(decode),
+                   std::move(codec)) {}
 
   Change Put(std::string key, std::string payload) const {
     return {*this, std::move(key), std::move(payload)};
   }
   // Subscribers get a record with the flag kTombstone. Nothing is written for a missing key.
   Change Remove(std::string key) const { return {*this, std::move(key), "", true}; }
+
+ private:
+  StateTable(StreamSpec spec, std::optional<Duration> retention, Decode decode,
+             StateCodec<State> codec)
+      : Table<State>(
+            {.spec = {.id = spec.id,
+                      .name = std::move(spec.name),
+                      .retention = retention.value_or(std::chrono::days(30))},
+             .holds_events = false,
+             .names_retention = retention.has_value()},
+            [decode = std::move(decode)](const State* /*before*/, const Record& record) {
+              return decode(record);
+            },
+            std::move(codec)) {}
 };
 
 class EventLog : public Stream {

@@ -173,11 +173,11 @@ absl::Status JournalTrim(const TrimFlags& flags, Format format, std::ostream& ou
   const auto retentions = engine::ParseRetentions(
       journal.catalogue(), absl::StrFormat("%s=%s", spec.name, flags.older_than));
   RETURN_IF_ERROR(retentions.status());
-  const auto age = retentions->find(spec.id);
-  if (age == retentions->end()) {
+  const engine::Duration age = retentions->at(spec.id);
+  if (age == engine::Duration::zero()) {
     return absl::InvalidArgumentError("--older-than must be an age like 30d");
   }
-  ASSIGN_OR_RETURN(const Position to, LastOlderThan(journal, spec, age->second));
+  ASSIGN_OR_RETURN(const Position to, LastOlderThan(journal, spec, age));
   // First what will be gone is somewhere else, whole and durable.
   ASSIGN_OR_RETURN(const std::uint64_t exported,
                    Export(journal, spec, Position{1}, to, flags.file));

@@ -13,6 +13,9 @@
 #include "engine/compactor.h"
 #include "engine/elector.h"
 #include "engine/engine.h"
+#include "engine/roster.h"
+#include "engine/runtime/retention_record.h"
+#include "engine/runtime/ticker.h"
 #include "engine/runtime/trusted_clock.h"
 
 namespace engine::inline libhalo {
@@ -20,22 +23,29 @@ namespace engine::inline libhalo {
 inline constexpr Duration kDefaultLeaseTtl = std::chrono::seconds(15);
 
 struct CompactionOptions {
-  // Empty: nothing is ever compacted.
+  // These count for a stream unless the store has recorded another (RetentionRecord).
   Retentions retentions = {};
+  // The store records these for all processes. Zero keeps a stream's records for ever.
+  Retentions named = {};
   // Between two runs.
   Duration interval = std::chrono::minutes(1);
   Duration lease_ttl = kDefaultLeaseTtl;
   std::string lease = "compaction";
   // Optional. It ends each run, gets the trusted time, and may block.
-  std::function<absl::Status(Timestamp now)> after_run = {};
+  std::function<absl::Status(Timestamp now, const Retentions& in_force)> after_run = {};
 };
 
 // Thread-safe. Works on threads of its own.
 class Compaction {
  public:
-  // `engine` and `clock` must outlive the object.
-  Compaction(Engine& engine, TrustedClock& clock, const CompactionOptions& options,
-             Elector::OnTerm on_term = {}, std::function<bool()> may_lead = {});
+  // `engine`, `clock` and `roster` must outlive the object.
+  Compaction(
+      Engine& engine, TrustedClock& clock, const CompactionOptions& options, Roster& roster,
+      std::function<bool()> is_own_store = [] { return true; });
+
+  // Records the named retentions now, which otherwise happens within a second. It blocks.
+  absl::Status RecordRetentions();
+  const RetentionRecord& retentions() const { return retentions_; }
 
   struct Counters {
     std::uint64_t runs = 0;
@@ -51,15 +61,19 @@ class Compaction {
  private:
   void Lead(Term& term);
   void RunOnce(Term& term);
+  absl::Status Compact(Term& term, Timestamp now);
 
+  Journal& journal_;
   TrustedClock& clock_;
-  const Duration interval_;
-  const std::function<absl::Status(Timestamp now)> after_run_;
-  Compactor compactor_;
+  const Roster& roster_;
+  const CompactionOptions options_;
+  const std::function<bool()> is_own_store_;
+  RetentionRecord retentions_;
   std::atomic<std::uint64_t> runs_ = 0;
   std::atomic<std::uint64_t> failed_ = 0;
   std::atomic<std::uint64_t> removed_ = 0;
   ClockSkew clock_skew_;
+  std::optional<Ticker> recorder_;
   Elector elector_;  // Last: its destruction waits for the step under way.
 };
 

@@ -157,10 +157,9 @@ HeartbeatOptions Runtime::HeartbeatOptionsOf(const RuntimeSetup& setup) {
   return options;
 }
 
-const Compaction& Runtime::StartMaintenance(const CompactionOptions& options) {
+Compaction& Runtime::StartMaintenance(const CompactionOptions& options) {
   sweeper_ = std::make_unique<Sweeper>(engine_.key_value(), journal(), clock_);
-  compaction_ = std::make_unique<Compaction>(engine_, clock_, options,
-                                             std::bind_front(&Roster::AddTerm, &roster_),
+  compaction_ = std::make_unique<Compaction>(engine_, clock_, options, roster_,
                                              [this] { return IsOwnStore(); });
   if (checkpoint_options_.enabled) {
     checkpoint_monitor_ = std::make_unique<CheckpointMonitor>(

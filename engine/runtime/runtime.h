@@ -79,7 +79,7 @@ class Runtime {
 
   // Starts to compact, to write checkpoints and to remove expired rows. Call it once, when the
   // store has been accepted.
-  const Compaction& StartMaintenance(const CompactionOptions& options);
+  Compaction& StartMaintenance(const CompactionOptions& options);
 
   // Ends the terms of the maintenance, and begins no others. Never blocks.
   void StopMaintenance();

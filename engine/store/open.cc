@@ -42,6 +42,16 @@ std::string CompactionLease(const Retentions& retentions) {
                          GUARD("library.compaction-lease", false) ? 0 : Checksum64(numbers));
 }
 
+Retentions NamedRetentions(const std::vector<Stream>& streams) {
+  Retentions named;
+  for (const Stream& stream : streams) {
+    if (stream.definition().names_retention && Raw(stream.id()) < kFirstOwnStream) {
+      named[stream.id()] = stream.definition().spec.retention;
+    }
+  }
+  return named;
+}
+
 std::string ProcessName() {
   std::array<char, 256> host = {};
   gethostname(host.data(), host.size() - 1);
@@ -81,13 +91,16 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const OpenBackend& open,
   Runtime& runtime = core->runtime();
   runtime.roster().SetHost(ProcessName());
   runtime.clock().Confirm(options.confirmed_time);
-  const Retentions retentions = DefaultRetentions(catalogue);
-  runtime.StartMaintenance({.retentions = retentions,
-                            .interval = options.compaction_interval,
-                            .lease_ttl = options.lease_ttl,
-                            .lease = CompactionLease(retentions),
-                            .after_run = std::bind_front(FinishCompaction, std::ref(*core))});
   runtime.heartbeat().WaitForFirst(Deadline::After(kFirstHeartbeatTimeout));
+  const Retentions retentions = DefaultRetentions(catalogue);
+  Compaction& compaction =
+      runtime.StartMaintenance({.retentions = retentions,
+                                .named = NamedRetentions(core->streams()),
+                                .interval = options.compaction_interval,
+                                .lease_ttl = options.lease_ttl,
+                                .lease = CompactionLease(retentions),
+                                .after_run = std::bind_front(FinishCompaction, std::ref(*core))});
+  RETURN_IF_ERROR(compaction.RecordRetentions());
   return std::unique_ptr<Store>(new Store(std::move(core)));
 }
 

@@ -142,18 +142,17 @@ std::optional<Record> RecordBeforePadding(const Record& row) {
   return before;
 }
 
-absl::Status FinishCompaction(StoreCore& core, Timestamp now) {
+absl::Status FinishCompaction(StoreCore& core, Timestamp now, const Retentions& retentions) {
   std::vector<StreamTail> tails;
   for (const Stream& table : core.streams()) {
-    const Duration retention = table.definition().spec.retention;
-    if (retention == Duration::zero() || table.id() == CheckpointTable().id()) {
+    if (!retentions.contains(table.id()) || table.id() == CheckpointTable().id()) {
       continue;
     }
     if (tails.empty()) {
       ASSIGN_OR_RETURN(tails, core.runtime().journal().Tails(Deadline::After(kPaddingTimeout)));
     }
     const StreamTail& tail = *std::ranges::find(tails, table.id(), &StreamTail::stream);
-    const Timestamp old{now.micros - retention / std::chrono::microseconds(1)};
+    const Timestamp old{now.micros - retentions.at(table.id()) / std::chrono::microseconds(1)};
     RETURN_IF_ERROR(FinishTable(core, table, tail, old));
   }
   return absl::OkStatus();

@@ -22,6 +22,6 @@ std::optional<Record> RecordBeforePadding(const Record& row);
 
 // Pads the tables where compaction has left something that is past its retention, or would leave
 // it, and raises their floors. `now` is the trusted time. Blocks, and fails as the journal does.
-absl::Status FinishCompaction(StoreCore& core, Timestamp now);
+absl::Status FinishCompaction(StoreCore& core, Timestamp now, const Retentions& retentions);
 
 }  // namespace engine::inline libhalo

@@ -37,20 +37,20 @@ TEST(RetentionsTest, TheCataloguesAreTheDefault) {
   const Catalogue catalogue = WithRetention();
   const Retentions expected = {{kThings, std::chrono::hours(24)}};
   EXPECT_EQ(DefaultRetentions(catalogue), expected);
-  EXPECT_EQ(*ParseRetentions(catalogue, ""), expected);
+  EXPECT_THAT(*ParseRetentions(catalogue, ""), IsEmpty());
   EXPECT_THAT(DefaultRetentions(support::Streams()), IsEmpty());
 }
 
 TEST(RetentionsTest, EachCanBeChanged) {
   const Catalogue catalogue = WithRetention();
   const auto of = [&](std::string_view text) {
-    return (*ParseRetentions(catalogue, text))[kThings];
+    return ParseRetentions(catalogue, text)->at(kThings);
   };
   EXPECT_EQ(of("things=2d"), std::chrono::hours(48));
   EXPECT_EQ(of("things=12h"), std::chrono::hours(12));
   EXPECT_EQ(of("things=15m"), std::chrono::minutes(15));
   EXPECT_EQ(of("things=90s"), std::chrono::seconds(90));
-  EXPECT_THAT(*ParseRetentions(catalogue, "things=never"), IsEmpty());
+  EXPECT_EQ(of("things=never"), Duration::zero());
 }
 
 TEST(RetentionsTest, WhatMeansNothingIsRefused) {

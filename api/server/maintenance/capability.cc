@@ -45,12 +45,12 @@ void AddClockSkew(const engine::ClockSkew& skew, Samples& samples) {
 
 std::vector<Flag> MaintenanceCapability::Flags() {
   const auto set_retentions = [this](const std::string& text) -> absl::Status {
-    ASSIGN_OR_RETURN(compaction.retentions, engine::ParseRetentions(schemas::Streams(), text));
+    ASSIGN_OR_RETURN(compaction.named, engine::ParseRetentions(schemas::Streams(), text));
     return absl::OkStatus();
   };
   return {
       {{"retention", "", "", "STREAM=AGE,...",
-        "how long replaced records are kept (resources=30d)"},
+        "how long all replicas keep replaced records (what was last set, or resources=30d)"},
        set_retentions},
       {{"lease-ttl", "", "", "DURATION",
         "how long replicas wait before replacing a lost leader; the same on all replicas (15s)"},
@@ -70,7 +70,7 @@ void MaintenanceCapability::Install(Host& host) const {
                                     std::cref(compactor.elector()), engine::Deadline::After({})));
   const auto& order_time =
       host.Keep<OrderTimeMonitor>(host.store.main().follower(), compactor.clock_skew());
-  const auto& lag = host.Keep<CompactionLagMonitor>(host.store.journal(), compaction.retentions);
+  const auto& lag = host.Keep<CompactionLagMonitor>(host.store.journal(), compactor.retentions());
   host.metrics.emplace_back([&compactor, &order_time, &clock, &lag](Samples& samples) {
     lag.AddSamples(samples);
     samples.Gauge("halo_removal_paused", "1 while a doubtful clock stops all removal by age.",

@@ -11,7 +11,7 @@ namespace api {
 
 struct MaintenanceCapability {
   engine::CompactionOptions compaction = {.retentions =
-                                              *engine::ParseRetentions(schemas::Streams(), "")};
+                                              engine::DefaultRetentions(schemas::Streams())};
   std::optional<engine::Timestamp> confirmed_time = {};
   engine::CheckpointOptions checkpoints = {};
 

@@ -31,36 +31,34 @@ absl::StatusOr<double> MeasureCompactionLag(engine::Journal& journal,
   return std::max(0.0, static_cast<double>(now.micros - due) / 1e6);
 }
 
-CompactionLagMonitor::CompactionLagMonitor(engine::Journal& journal, engine::Retentions retentions)
+CompactionLagMonitor::CompactionLagMonitor(engine::Journal& journal,
+                                           const engine::RetentionRecord& retentions)
     : journal_(journal),
-      retentions_(std::move(retentions)),
+      retentions_(retentions),
       ticker_("compaction-lag", std::chrono::minutes(1), [this] { Measure().IgnoreError(); }) {}
 
 absl::Status CompactionLagMonitor::Measure() {
   ASSIGN_OR_RETURN(const auto tails, journal_.Tails(engine::Deadline::After(kLagQueryTimeout)));
+  ASSIGN_OR_RETURN(const engine::Retentions retentions, retentions_.InForce());
+  std::map<engine::StreamId, double> seconds;
   for (const engine::StreamTail& tail : tails) {
-    const auto retention = retentions_.find(tail.stream);
-    if (retention == retentions_.end()) {
-      continue;
-    }
-    const absl::StatusOr<double> lag =
-        MeasureCompactionLag(journal_, tail, retention->second, engine::SystemClock().Now());
-    if (lag.ok()) {
-      const engine::MutexLock lock(mutex_);
-      seconds_[tail.stream] = *lag;
-    } else if (!absl::IsDataLoss(lag.status())) {
-      return lag.status();
+    if (retentions.contains(tail.stream)) {
+      const absl::StatusOr<double> lag = MeasureCompactionLag(
+          journal_, tail, retentions.at(tail.stream), engine::SystemClock().Now());
+      RETURN_IF_ERROR(absl::IsDataLoss(lag.status()) ? absl::OkStatus() : lag.status());
+      seconds[tail.stream] = lag.value_or(0);
     }
   }
+  const engine::MutexLock lock(mutex_);
+  seconds_ = std::move(seconds);
   return absl::OkStatus();
 }
 
 void CompactionLagMonitor::AddSamples(Samples& samples) const {
   const engine::MutexLock lock(mutex_);
-  for (const auto& [stream, retention] : retentions_) {
+  for (const auto& [stream, seconds] : seconds_) {
     samples.Gauge("halo_compaction_lag_seconds", "How long a record has been due for compaction.",
-                  seconds_.contains(stream) ? seconds_.at(stream) : 0,
-                  {{"stream", engine::NameInCatalogue(journal_.catalogue(), stream)}});
+                  seconds, {{"stream", engine::NameInCatalogue(journal_.catalogue(), stream)}});
   }
 }
 

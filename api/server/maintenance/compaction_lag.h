@@ -4,7 +4,7 @@
 #pragma once
 
 #include "api/dispatch/samples.h"
-#include "engine/compactor.h"
+#include "engine/runtime/retention_record.h"
 #include "engine/runtime/ticker.h"
 
 namespace api {
@@ -17,7 +17,8 @@ absl::StatusOr<double> MeasureCompactionLag(engine::Journal& journal,
 // It measures once a minute, and keeps its last values while the store is away. Thread-safe.
 class CompactionLagMonitor {
  public:
-  CompactionLagMonitor(engine::Journal& journal, engine::Retentions retentions);
+  // Both must outlive it.
+  CompactionLagMonitor(engine::Journal& journal, const engine::RetentionRecord& retentions);
 
   void AddSamples(Samples& samples) const;
 
@@ -25,7 +26,7 @@ class CompactionLagMonitor {
   absl::Status Measure();
 
   engine::Journal& journal_;
-  const engine::Retentions retentions_;
+  const engine::RetentionRecord& retentions_;
   mutable engine::Mutex mutex_;
   std::map<engine::StreamId, double> seconds_ ABSL_GUARDED_BY(mutex_);
   engine::Ticker ticker_;

@@ -269,8 +269,8 @@ TEST_F(SettingsTest, RetentionsAreTheCataloguesUnlessToldOtherwise) {
                                        {schemas::kRecoveryStream, std::chrono::hours(1)}};
   EXPECT_EQ(stock.server.of<MaintenanceCapability>().compaction.retentions, defaults);
   ASSERT_OK_AND_ASSIGN(const ServeConfig never, Serve({{"retention", "resources=never"}}));
-  EXPECT_FALSE(never.server.of<MaintenanceCapability>().compaction.retentions.contains(
-      schemas::kResourcesStream));
+  EXPECT_EQ(never.server.of<MaintenanceCapability>().compaction.named,
+            (engine::Retentions{{schemas::kResourcesStream, engine::Duration::zero()}}));
   for (const char* wrong : {"resources", "audit=1d", "nothing=1d", "resources=1d,resources=2d"}) {
     EXPECT_THAT(Serve({{"retention", wrong}}),
                 StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("retention")))

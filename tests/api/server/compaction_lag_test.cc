@@ -50,12 +50,13 @@ TEST_F(CompactionLagTest, CountsAQuietStreamFromItsNextRecord) {
 TEST_F(CompactionLagTest, ExportsOnlyStreamsWithARetention) {
   AppendAndWait("a", 1);
   AppendAndWait("b", 1);
-  const CompactionLagMonitor monitor(journal, retentions);
+  const engine::RetentionRecord record(store->key_value(), retentions, {});
+  const CompactionLagMonitor monitor(journal, record);
   Samples samples;
   const auto shows_lag = [&] {
     samples.clear();
     monitor.AddSamples(samples);
-    return samples.at(0).value > 3600;
+    return !samples.empty() && samples[0].value > 3600;
   };
   ASSERT_TRUE(support::WaitFor(shows_lag, support::Soon()));
   EXPECT_EQ(samples.size(), 1U);

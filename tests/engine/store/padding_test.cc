@@ -143,13 +143,14 @@ class PaddingTest : public PurgeTest {
   // The rows up to `old` are past the retention.
   void Compact(Timestamp old) {
     const Timestamp now{old.micros + 1};
-    ASSERT_OK(Compactor(engine->journal(), {.retentions = {{brief.id(), kRetention}}})
+    ASSERT_OK(Compactor(engine->journal(), {.retentions = retentions})
                   .RunAsOf(now, [] { return true; }, std::chrono::minutes(1)));
-    ASSERT_OK(FinishCompaction(*core, now));
+    ASSERT_OK(FinishCompaction(*core, now, retentions));
   }
 
   static constexpr Duration kRetention = std::chrono::microseconds(1);
   const StateTable<std::string> brief = People(kRetention);
+  const Retentions retentions = {{brief.id(), kRetention}};
   std::optional<StoreCore> core;
 };
 
@@ -198,7 +199,7 @@ TEST_F(PaddingTest, AWriteThatComesBeforeThePaddingKeepsItsHistory) {
   ASSERT_OK(
       Compactor(engine->journal(), {}).RaiseTo(brief.id(), Position{1}, std::chrono::hours(1)));
   engine->after_rows.Set([this] { Write(brief.Put("a", "third")); });
-  ASSERT_OK(FinishCompaction(*core, {old.micros + 1}));
+  ASSERT_OK(FinishCompaction(*core, {old.micros + 1}, retentions));
   EXPECT_EQ(RowsWith("first"), "0");
   EXPECT_EQ(RowsWith("second"), "1");
 }
