@@ -35,6 +35,10 @@ Timestamp StoreClockOf(const LockedState& state) {
 void AddTerms(const Command& command, Question& question) {
   if (const RetryKey* key = command.retry_key(); key != nullptr) {
     question.answers.push_back(key->key);
+    // No commit would fail for a former key, so it goes before Question::optional_answers.
+    if (!key->former_key.empty()) {
+      question.answers.insert(question.answers.begin(), key->former_key);
+    }
   }
   const Fence* fence = command.fence();
   if (fence != nullptr && std::ranges::find(question.fences, *fence) == question.fences.end()) {
@@ -67,7 +71,6 @@ bool Batch::WaitsForRound(const PendingCommand& pending) const {
 
 void Batch::BeginRound() {
   changed_before_.Merge(std::exchange(changed_, {}));
-  tx_ = Next(tx_);
   ++round_;
 }
 
@@ -194,7 +197,9 @@ std::optional<Batch::Verdict> Batch::JudgeKey(PendingCommand& pending, const Loc
   if (std::ranges::find(answers_, key.key, &KeptAnswer::key) != answers_.end()) {
     return Verdict::kDeferred;  // Its twin is about to be committed.
   }
-  const auto kept = std::ranges::find(state.answers, key.key, &KeptAnswer::key);
+  const auto kept = std::ranges::find_if(state.answers, [&](const KeptAnswer& one) {
+    return one.key == key.key || (one.key == key.former_key && command.IsFormerAnswer(one));
+  });
   if (GUARD("committer.repeated", kept == state.answers.end())) {
     return std::nullopt;
   }
@@ -217,8 +222,9 @@ Batch::Verdict Batch::Keep(PendingCommand& pending, Proposal proposal, const Vie
   }
   if (kept_.empty()) {
     tails_ = state.tails;
-    tx_ = Next(state.last_tx);
   }
+  const Tx last = kept_.empty() ? state.last_tx : rows_.back().tx;
+  tx_ = GUARD_AGAINST("committer.own-number", true) || kept_.empty() ? Next(last) : last;
   const std::size_t rows_before = rows_.size();
   const std::size_t bytes_before = bytes_;
   absl::Status sealed = begins_branch ? BeginBranch(proposal, view, state) : absl::OkStatus();
@@ -374,7 +380,7 @@ absl::Status Batch::AppendRow(RecordDraft draft, const LockedState& state) {
   Record row;
   row.stream = draft.stream;
   row.position = Next(tail.position);
-  row.tx = tx_;
+  row.tx = tx_ = draft.begins_transaction ? Next(tx_) : tx_;
   row.key = std::move(draft.key);
   row.previous = draft.previous;
   row.flags = draft.flags;
@@ -406,7 +412,7 @@ void Batch::Finish(CommandOutcome::Kind kind, const absl::Status& why) {
                                  : std::span<const Record>();
     kept.pending.command->Finish({.kind = kind,
                                   .why = why,
-                                  .tx = written ? records.front().tx : Tx::kBeforeFirst,
+                                  .tx = written ? records.back().tx : Tx::kBeforeFirst,
                                   .records = records});
   }
   kept_.clear();

@@ -1,4 +1,4 @@
-// Batch: the commands of one transaction, from the lock to the rows.
+// Batch: the commands of one commit, from the lock to the rows. Each gets its own `tx`.
 //
 // The pure part of the committer: judges commands in order against one view, puts conflicting
 // ones aside, and turns what was proposed into finished rows. Talks to no store.
@@ -94,7 +94,7 @@ class Batch {
 
   // Whether a deferred command may be judged in the next round, and waits only for this one.
   bool WaitsForRound(const PendingCommand& pending) const;
-  // The commands that follow get the next transaction and a time that is one microsecond later.
+  // The commands that follow get a time that is one microsecond later.
   // Their view must have all rows so far. REQUIRES: this round has kept a command.
   void BeginRound();
   bool has_later_rounds() const { return round_ > 0; }
@@ -189,7 +189,7 @@ class Batch {
   std::uint64_t key_reused_ = 0;
   std::uint64_t audit_errors_ = 0;
   std::size_t bytes_ = 0;
-  Tx tx_ = Tx::kBeforeFirst;
+  Tx tx_ = Tx::kBeforeFirst;  // Of the rows that are being added.
 };
 
 }  // namespace engine::inline libhalo

@@ -28,6 +28,9 @@ struct RecordDraft {
   Position previous = Position::kBeforeFirst;  // The key's newest record in the view.
   std::uint16_t flags = 0;
   std::string payload;
+  // It and the records after it get the next `tx`, because they rest on those before it. They still
+  // commit together. A proposal's first record must not have this.
+  bool begins_transaction = false;
 };
 
 // What a command wants done. Empty: nothing to write (a refusal, or a no-op).
@@ -88,6 +91,8 @@ struct CommandOutcome {
 struct RetryKey {
   std::string key;      // As of KeptAnswer: SHA-256, 32 bytes.
   std::string request;  // Likewise; another one under the same key is refused.
+  // Optional. An earlier release may have kept the answer under this key instead.
+  std::string former_key = {};
 };
 
 // One mutation on its way. Decide and AnswerToKeep are called on the committer's thread, Finish on
@@ -111,6 +116,9 @@ class Command {
   virtual bool Repeats(const KeptAnswer& kept) const {
     return kept.request == retry_key()->request;
   }
+
+  // Whether `kept`, found under the former key, counts as if it were under this command's own.
+  virtual bool IsFormerAnswer(const KeptAnswer& /*kept*/) const { return false; }
 
   // The term that it acts in; null: in none. The same at every call.
   virtual const Fence* fence() const { return nullptr; }

@@ -64,13 +64,12 @@ News OwnNews(const std::vector<Record>& rows, const LockedState& state) {
 Question QuestionOf(const std::deque<PendingCommand>& commands, Cursors after) {
   Question question{.after = std::move(after)};
   for (const bool is_late : {false, true}) {
-    const std::size_t before = question.answers.size();
     for (const PendingCommand& pending : commands) {
       if (pending.is_key_unchecked == is_late) {
         AddTerms(*pending.command, question);
+        question.optional_answers += is_late ? 1 : 0;
       }
     }
-    question.optional_answers = question.answers.size() - before;
   }
   if (std::ranges::any_of(commands,
                           [](const auto& one) { return one.stage >= Stage::kAllKeysRead; })) {

@@ -66,8 +66,9 @@ class Index : public Stream {
   }
 };
 
-// A write that gives a row a key of another row fails with kAlreadyExists. Only the processes that
-// declare the index check that. Rows that clash already are all kept, and Store::Health names them.
+// A write that gives a row a key of another row fails with kAlreadyExists. Store::Open records the
+// index, and a process that lacks it then cannot put rows into the table (Store::DropUniqueIndex).
+// Rows that clash already are all kept, and Store::Health names them.
 template <class State>
 class UniqueIndex : public Index<State> {
  public:

@@ -99,22 +99,28 @@ struct Decision : absl::StatusOr<Changes> {
 };
 
 struct WriteOptions {
-  // Of the writes with one key, at most one commits within kAnswerLifetime. The later ones get its
-  // result, or kAlreadyExists if their `request` differs. A refusal does not use the key up.
+  // Of a tenant's writes with one key, at most one commits within kAnswerLifetime. The later ones
+  // get its result, or kAlreadyExists if their `request` differs. A refusal does not use the key
+  // up.
   std::string retry_key = {};
-  std::string request = {};  // The store keeps a SHA-256 of this and of the key.
+  // A retry key needs this. It has all that the caller asked for, such as the request's body or the
+  // call's arguments. The store keeps a SHA-256 of it, and one of the key and the tenant.
+  std::string request = {};
   // Commits with the records, in the hash chain Store::AuditLog(). No records, no entry.
   std::optional<AuditDraft> audit = {};
-  // The write fails as IsFenced once that term has ended.
+  // The write fails as IsFenced once that term has ended. On the thread of a leader's function or
+  // an outbox's, the default is that leader's term.
   std::optional<Fence> fence = {};
   std::optional<Duration> timeout = {};  // It replaces StoreOptions::timeout.
-  // The waiting writes of different tenants take turns. The store keeps nothing of the name.
+  // The waiting writes of different tenants take turns, and each tenant has its own retry keys.
   std::string tenant = {};
 };
 
 struct WriteResult {
-  Tx tx = Tx::kBeforeFirst;  // It stays so if there was nothing to write.
+  // The write's own number. Without changes, it is that of the state which the write has seen.
+  Tx tx = Tx::kBeforeFirst;
   bool is_repeated = false;  // An earlier write with the retry key has committed, in `tx`.
+  bool has_changes = true;
 };
 
 // Work that one process at a time does, under a lease. Thread-safe. It keeps its store open.
@@ -263,9 +269,10 @@ class Store {
   void NextAsync(std::vector<Stream> streams, MergedCheckpoint after, Duration wait,
                  Callback<absl::StatusOr<std::vector<Record>>> done);
 
-  // Runs `lead` on a thread of its own whenever this process wins the lease. It must write with
-  // `term.fence()`, and return soon after the term has ended. If it returns earlier, the lease is
-  // released and contested again. A lease's name is [a-z0-9./-]{1,128}, and not `halo/...`.
+  // Runs `lead` on a thread of its own whenever this process wins the lease. It must return soon
+  // after the term has ended. Its writes are fenced; other threads must pass `term.fence()`. If it
+  // returns earlier, the lease is released and contested again. A lease's name is
+  // [a-z0-9./-]{1,128}, and not `halo/...`.
   using Lead = std::function<absl::Status(Term& term)>;
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> RunAsLeader(const std::string& lease,
                                                                  Lead lead);
@@ -314,6 +321,10 @@ class Store {
   // ends the table's history. It also clears the free space of a directory, and each process
   // removes its older snapshots. Each step has the timeout. After any error, repeat the call.
   absl::Status Purge(const Stream& table, std::optional<Duration> timeout = {});
+
+  // Lets processes that do not declare the unique index `name` write to `table` again. Call it in
+  // the release that no longer declares the index; it does nothing if the store has no such index.
+  absl::Status DropUniqueIndex(const Stream& table, const std::string& name);
 
   // Neither of these blocks or asks the database. Metrics returns Prometheus' text format.
   StoreHealth Health() const;

@@ -3,6 +3,7 @@
 #include "engine/base/logging.h"
 #include "engine/store/call.h"
 #include "engine/store/user_code.h"
+#include "engine/store/write.h"
 
 namespace engine::inline libhalo {
 
@@ -23,6 +24,7 @@ LeasedJob::LeasedJob(std::shared_ptr<StoreCore> core, const std::string& lease, 
                                       [this, work = std::move(work)](Term& term) {
                                         shared_.reset();
                                         Share(term, absl::OkStatus());
+                                        const LeaderThread fenced(*core_, term);
                                         work(*this, term);
                                       })) {
   core_->jobs().Add(*this);

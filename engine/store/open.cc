@@ -12,6 +12,7 @@
 #include "engine/store/fetch.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/padding.h"
+#include "engine/store/unique_indexes.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -72,8 +73,9 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const std::string& where,
 absl::StatusOr<std::unique_ptr<Store>> Store::Open(const OpenBackend& open,
                                                    std::vector<Stream> streams,
                                                    const StoreOptions& options) {
-  ASSIGN_OR_RETURN(Declarations declared,
-                   Declarations::Make(std::move(streams), options, {CheckpointTable()}));
+  ASSIGN_OR_RETURN(
+      Declarations declared,
+      Declarations::Make(std::move(streams), options, {CheckpointTable(), UniqueIndexTable()}));
   RETURN_IF_ERROR(CheckStoreOptions(options));
   // The store's threads use OpenSSL, and may still run while the process exits.
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
@@ -91,6 +93,7 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const OpenBackend& open,
   Runtime& runtime = core->runtime();
   runtime.roster().SetHost(ProcessName());
   runtime.clock().Confirm(options.confirmed_time);
+  RETURN_IF_ERROR(RecordUniqueIndexes(*core));
   runtime.heartbeat().WaitForFirst(Deadline::After(kFirstHeartbeatTimeout));
   const Retentions retentions = DefaultRetentions(catalogue);
   Compaction& compaction =

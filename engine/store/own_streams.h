@@ -1,5 +1,5 @@
-// Store::Open adds three streams to the embedder's: the audit, subscribers' checkpoints, and the
-// lineage.
+// Store::Open adds four streams to the embedder's: the audit, subscribers' checkpoints, the
+// lineage, and the record of unique indexes (engine/store/unique_indexes.h).
 
 #pragma once
 

@@ -254,7 +254,7 @@ absl::Status Store::RemoveJob(const std::string& name, std::vector<Stream> event
   }
   const auto remove = [&](ViewReader& state) { return state.Decide([&] { return removals; }); };
   ASSIGN_OR_RETURN(const WriteResult removed, CommitWrite(*core_, remove, {}));
-  if (removed.tx == Tx::kBeforeFirst) {
+  if (!removed.has_changes) {
     return absl::NotFoundError("the job " + stored.lease + " has no checkpoint");
   }
   return ShareJobStatus(runtime().engine().key_value(), stored.lease, absl::OkStatus());

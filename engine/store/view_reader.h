@@ -27,8 +27,8 @@ class ViewReader final : public Reader {
   // An accessor cannot fail, so it notes its error here and returns nothing.
   const absl::Status& error() const { return error_; }
 
-  // Runs the embedder's function and adds all its changes or none. Later reads see them.
-  // They must leave `spare_bytes` of the transaction free.
+  // Runs the embedder's function and adds all its changes or none. Later reads see them,
+  // and they get a `tx` of their own. They must leave `spare_bytes` of the transaction free.
   // REQUIRES: this is a write.
   absl::Status Decide(absl::FunctionRef<Decision()> decide, std::size_t spare_bytes = 0);
   // Adds a tombstone of an unused key that begins with `key`. REQUIRES: this is a write.

@@ -6,6 +6,7 @@
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
+#include "engine/store/unique_indexes.h"
 #include "engine/store/user_code.h"
 #include "engine/store/view_reader.h"
 
@@ -53,6 +54,7 @@ struct ViewReader::Trial {
   std::size_t max_bytes;
   // The keys are facts. Nobody else has seen their present rows, so a fold may consume those.
   std::map<std::string, Replaced> replaced = {};
+  const Place* last_put = nullptr;  // Its unique indexes have been checked.
   // These are the keys of unique indexes that a row has gained.
   std::map<const Place*, std::vector<std::string>> claims = {};
 };
@@ -76,6 +78,9 @@ absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide, std::size_
   // Two rows may exchange their keys in one write.
   status = status.ok() ? CheckUnique(trial) : status;
   if (status.ok()) {
+    if (records_before > 0 && records_.size() > records_before) {
+      records_[records_before].begins_transaction = GUARD_AGAINST("library.reaction-number", true);
+    }
     return status;
   }
   for (; records_.size() > records_before; records_.pop_back()) {
@@ -113,6 +118,12 @@ absl::Status ViewReader::Add(Change change, Trial& trial) {
         absl::StrFormat("the records of one write exceed %d bytes", trial.max_bytes));
   }
   const Place& place = *declared_.Locate(stream).value();
+  if (!change.key.empty() && !change.removes && std::exchange(trial.last_put, &place) != &place) {
+    ASSIGN_OR_RETURN(Changes indexes, KeepUniqueIndexes(*place.table, *this));
+    for (Change& record : indexes) {
+      RETURN_IF_ERROR(Add(std::move(record), trial));
+    }
+  }
   const TableRow* before = change.key.empty() ? nullptr : FindRow(place, change.key);
   RETURN_IF_ERROR(std::exchange(error_, {}));
   if (change.removes && before == nullptr) {

@@ -1,9 +1,9 @@
 #include "engine/store/write.h"
 
 #include "engine/base/guard.h"
-#include "engine/base/sha256.h"
 #include "engine/base/status_message.h"
 #include "engine/store/call.h"
+#include "engine/store/retry_key.h"
 #include "engine/store/user_code.h"
 
 namespace engine::inline libhalo {
@@ -11,14 +11,14 @@ namespace {
 
 // The committer keeps a deadline itself and knows the outcome best, so it gets this much longer.
 constexpr Duration kCommitterGrace = std::chrono::milliseconds(250);
-// Execute stores this before its result. Write stores an empty answer.
-constexpr std::string_view kResultTag = "R";
+
+thread_local const LeaderThread* leader_thread = nullptr;
 
 // Neither function runs once the call has ended.
 struct WriteSteps {
-  // Adds the changes to `state`, and sets what a retry will get.
-  std::function<absl::Status(ViewReader& state, std::string& answer)> decide;
-  // Optional. It gets that answer in a retry.
+  // Adds the changes to `state`, and may set the result that a retry will get.
+  std::function<absl::Status(ViewReader& state, std::optional<std::string>& result)> decide;
+  // Optional. It gets the stored answer in a retry.
   std::function<absl::Status(std::string_view answer)> repeat = {};
 };
 
@@ -31,11 +31,12 @@ class WriteCall final : public Call {
         core_(core),
         steps_(std::move(steps)),
         audit_(options.audit),
-        fence_(options.fence),
+        fence_(options.fence ? options.fence : LeaderThread::FenceFor(core)),
+        is_fenced_by_default_(!options.fence),
         tenant_(options.tenant),
         done_(std::move(done)) {
     if (!GUARD("library.retry-key", options.retry_key.empty())) {
-      key_ = RetryKey{Sha256Of(options.retry_key), Sha256Of(options.request)};
+      key_ = RetryKeyOf(options);
     }
   }
 
@@ -46,15 +47,19 @@ class WriteCall final : public Call {
 
     Deadline deadline() const override { return call->deadline(); }
     const RetryKey* retry_key() const override { return call->key_ ? &*call->key_ : nullptr; }
+    bool Repeats(const KeptAnswer& kept) const override { return IsSameRequest(kept, *call->key_); }
+    bool IsFormerAnswer(const KeptAnswer& kept) const override { return IsOfAnyTenant(kept); }
     const Fence* fence() const override {
       return GUARD("library.fence", !call->fence_) ? nullptr : &*call->fence_;
     }
-    Proposal Decide(const DecideContext& context) override { return call->Decide(context, answer); }
-    std::string AnswerToKeep(const CommandOutcome& /*outcome*/) override { return answer; }
+    Proposal Decide(const DecideContext& context) override { return call->Decide(context, result); }
+    std::string AnswerToKeep(const CommandOutcome& /*outcome*/) override {
+      return AnswerWith(result);
+    }
     void Finish(const CommandOutcome& outcome) override { call->EndAttempt(call->Note(outcome)); }
 
     const std::shared_ptr<WriteCall> call;
-    std::string answer;
+    std::optional<std::string> result;
   };
 
   void Attempt() override {
@@ -63,14 +68,15 @@ class WriteCall final : public Call {
         std::make_unique<Submitted>(std::static_pointer_cast<WriteCall>(shared_from_this())));
   }
 
-  Proposal Decide(const DecideContext& context, std::string& answer) {
+  Proposal Decide(const DecideContext& context, std::optional<std::string>& result) {
     const MutexLock lock(mutex_);
     if (GUARD_AGAINST("library.ended-write", has_ended())) {
       return {};
     }
     ViewReader state(core_.declared(), context);
     health_ = CheckHealthy(context.view);
-    refusal_ = health_.ok() ? steps_.decide(state, answer) : health_;
+    refusal_ = health_.ok() ? steps_.decide(state, result) : health_;
+    seen_ = context.view.tx;
     Proposal proposal = refusal_.ok() ? Proposal{state.TakeRecords(), audit_} : Proposal();
     proposal.shares_commit = true;
     may_commit_ = !proposal.records.empty();
@@ -99,7 +105,7 @@ class WriteCall final : public Call {
       case CommandOutcome::Kind::kNothing:
         RETURN_IF_ERROR(health_);
         result_ = GUARD("library.refusal", refusal_.ok())
-                      ? absl::StatusOr<WriteResult>(WriteResult())
+                      ? absl::StatusOr<WriteResult>(WriteResult{.tx = seen_, .has_changes = false})
                       : refusal_;
         break;
     }
@@ -121,6 +127,10 @@ class WriteCall final : public Call {
         result = result_;
       } else if (GUARD_AGAINST("library.abandoned-commit", may_commit_)) {
         result = absl::UnknownError("the write may have committed: " + MessageOf(status));
+      } else if (IsFenced(status) && is_fenced_by_default_) {
+        result = FencedError(*fence_,
+                             "the term of this thread's leader has ended; to write after a term, "
+                             "write from another thread");
       } else {
         result = status;
       }
@@ -132,12 +142,14 @@ class WriteCall final : public Call {
   const WriteSteps steps_;
   const std::optional<AuditDraft> audit_;
   const std::optional<Fence> fence_;
+  const bool is_fenced_by_default_;
   const std::string tenant_;
   std::optional<RetryKey> key_;
   WriteCallback done_;
   Mutex mutex_;  // Finish takes it, so it waits for a step that is running.
   absl::Status health_ ABSL_GUARDED_BY(mutex_);
   absl::Status refusal_ ABSL_GUARDED_BY(mutex_);
+  Tx seen_ ABSL_GUARDED_BY(mutex_) = Tx::kBeforeFirst;
   bool may_commit_ ABSL_GUARDED_BY(mutex_) = false;
   absl::StatusOr<WriteResult> result_ ABSL_GUARDED_BY(mutex_);
 };
@@ -145,6 +157,10 @@ class WriteCall final : public Call {
 absl::Status CheckWrite(const TypelessWrite& write, const WriteOptions& options) {
   RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
   RETURN_IF_ERROR(CheckTimeout(options.timeout));
+  if (!GUARD("library.key-with-request", options.retry_key.empty() || !options.request.empty())) {
+    return absl::InvalidArgumentError(
+        "a retry key needs its request; add .request with the arguments of the call");
+  }
   if (write.has_result && !write.save_result && !options.retry_key.empty()) {
     return absl::InvalidArgumentError(
         "a retry key stores the result, so its type needs an engine::ResultCodec");
@@ -153,11 +169,12 @@ absl::Status CheckWrite(const TypelessWrite& write, const WriteOptions& options)
 }
 
 absl::Status LoadResult(const TypelessWrite& write, std::string_view answer) {
-  if (!answer.starts_with(kResultTag)) {
+  const std::optional<std::string_view> result = ResultIn(answer);
+  if (!result) {
     return absl::AlreadyExistsError("Write has used the retry key, so no result is stored");
   }
-  const absl::Status loaded = RunUserCode(
-      AllowedCalls::kNone, [&] { return write.load_result(answer.substr(kResultTag.size())); });
+  const absl::Status loaded =
+      RunUserCode(AllowedCalls::kNone, [&] { return write.load_result(*result); });
   return loaded.ok() ? loaded
                      : absl::AlreadyExistsError(
                            "the retry key has committed, but its result cannot be read: " +
@@ -168,11 +185,11 @@ absl::Status LoadResult(const TypelessWrite& write, std::string_view answer) {
 void StartWrite(StoreCore& core, const TypelessWrite& write, const WriteOptions& options,
                 WriteCallback done) {
   const bool stores_result = write.has_result && !options.retry_key.empty();
-  WriteSteps steps{[&write, stores_result](ViewReader& state, std::string& answer) {
+  WriteSteps steps{[&write, stores_result](ViewReader& state, std::optional<std::string>& result) {
     return state.Decide([&] {
       Decision decision = write.decide(state);
       if (decision.ok() && stores_result) {
-        answer = std::string(kResultTag) + write.save_result();
+        result = write.save_result();
       }
       return decision;
     });
@@ -185,11 +202,25 @@ void StartWrite(StoreCore& core, const TypelessWrite& write, const WriteOptions&
 
 }  // namespace
 
+LeaderThread::LeaderThread(const StoreCore& core, const Term& term) : core_(core), term_(term) {
+  leader_thread = this;
+}
+
+LeaderThread::~LeaderThread() {
+  leader_thread = nullptr;
+}
+
+std::optional<Fence> LeaderThread::FenceFor(const StoreCore& core) {
+  return GUARD("library.leader-thread", leader_thread == nullptr || &leader_thread->core_ != &core)
+             ? std::nullopt
+             : std::optional(leader_thread->term_.fence());
+}
+
 absl::StatusOr<WriteResult> CommitWrite(StoreCore& core,
                                         absl::FunctionRef<absl::Status(ViewReader& state)> body,
                                         const WriteOptions& options) {
   const WriteSteps steps{
-      [body](ViewReader& state, std::string& /*answer*/) { return body(state); }};
+      [body](ViewReader& state, std::optional<std::string>& /*result*/) { return body(state); }};
   return Await<WriteResult>([&](WriteCallback done) {
     std::make_shared<WriteCall>(core, steps, options, std::move(done))->Start();
   });

@@ -41,7 +41,7 @@ TEST_F(AsioTest, CoroutineGetsEachResultOnItsOwnLoop) {
     const auto add = [&](const Reader& state) {
       return Outcome<int>{{counts.Append("a", "")}, state.Get(counts, "a") + 1};
     };
-    const WriteOptions once = {.retry_key = "once"};
+    const WriteOptions once = {.retry_key = "once", .request = "r"};
     for (int attempt = 0; attempt < 2; ++attempt) {
       HALO_CO_ASSIGN_OR_RETURN(const int count, co_await asio::Execute(*store, add, once));
       EXPECT_EQ(count, 1);

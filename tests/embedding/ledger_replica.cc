@@ -88,7 +88,7 @@ absl::Status BookOnce(engine::Store& store, const std::string& id, const std::st
     return {{{kAccounts.Append(account, event)}, balance}};
   };
   ASSIGN_OR_RETURN(const std::int64_t balance,
-                   store.Execute(decide, {.retry_key = std::to_string(call)}));
+                   store.Execute(decide, {.retry_key = std::to_string(call), .request = "r"}));
   Print(id, std::to_string(balance));
   return absl::OkStatus();
 }

@@ -57,8 +57,9 @@ TEST_F(CommitterLoadTest, ABatchEndsByTime) {
   }
   const std::vector<support::Ended> ended = RunAll();
   for (std::size_t i = 0; i < ended.size(); ++i) {
-    EXPECT_EQ(ended[i].tx, Tx{i / 4 + 1});
+    EXPECT_EQ(ended[i].tx, Tx{i + 1});
   }
+  EXPECT_EQ(committer_->counters().batches, 3U);
   EXPECT_EQ(committer_->counters().timed_batches, 2U);
 }
 

@@ -45,7 +45,7 @@ TEST_F(CommitterTest, AppendsNothingToARefusedStore) {
   EXPECT_TRUE(AllRows().empty());
 }
 
-TEST_F(CommitterTest, WhatQueuedMeanwhileIsOneTransaction) {
+TEST_F(CommitterTest, WhatQueuedMeanwhileIsOneCommitWithANumberForEachWrite) {
   Open();
   Hold();
   for (int i = 0; i < 20; ++i) {
@@ -53,9 +53,10 @@ TEST_F(CommitterTest, WhatQueuedMeanwhileIsOneTransaction) {
   }
   WaitForBegins(1);
   Release();
+  std::uint64_t number = 0;
   for (const Ended& ended : WaitForAll()) {
     EXPECT_EQ(ended.kind, Kind::kCommitted);
-    EXPECT_EQ(ended.tx, Tx{1});
+    EXPECT_EQ(ended.tx, Tx{++number});
   }
   EXPECT_EQ(committer_->counters().batches, 1U);
   EXPECT_EQ(committer_->counters().records, 40U);

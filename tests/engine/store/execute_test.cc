@@ -1,4 +1,5 @@
 #include "engine/outcome.h"
+#include "engine/store/retry_key.h"
 #include "tests/engine/store/fixture.h"
 
 namespace engine::inline libhalo {
@@ -20,11 +21,11 @@ absl::StatusOr<Outcome<int>> NextInvoice(const Reader& state) {
 }
 
 TEST_F(LibraryTest, RetryGetsTheResultOfTheCallThatCommitted) {
-  EXPECT_EQ(store->Execute(NextInvoice, {.retry_key = "k"}).value(), 1);
+  EXPECT_EQ(store->Execute(NextInvoice, {.retry_key = "k", .request = "r"}).value(), 1);
   EXPECT_EQ(store->Execute(NextInvoice).value(), 2);
-  EXPECT_EQ(store->Execute(NextInvoice, {.retry_key = "k"}).value(), 1);
-  EXPECT_EQ(OpenPeer()->Execute(NextInvoice, {.retry_key = "k"}).value(), 1);
-  EXPECT_TRUE(store->Write(Deposit, {.retry_key = "k"}).value().is_repeated);
+  EXPECT_EQ(store->Execute(NextInvoice, {.retry_key = "k", .request = "r"}).value(), 1);
+  EXPECT_EQ(OpenPeer()->Execute(NextInvoice, {.retry_key = "k", .request = "r"}).value(), 1);
+  EXPECT_TRUE(store->Write(Deposit, {.retry_key = "k", .request = "r"}).value().is_repeated);
   EXPECT_EQ(store->Read(kAccounts, "invoices").value(), 2);
 }
 
@@ -33,20 +34,21 @@ TEST_F(LibraryTest, OutcomeWithoutChangesAndRefusalLeaveTheRetryKeyUnused) {
   const auto refuse = [](const Reader&) -> absl::StatusOr<Outcome<int>> {
     return absl::NotFoundError("no such order");
   };
-  EXPECT_EQ(store->Execute(peek, {.retry_key = "k"}).value(), 7);
-  EXPECT_THAT(store->Execute(refuse, {.retry_key = "k"}).status(), StatusIs(StatusCode::kNotFound));
-  EXPECT_EQ(store->Execute(NextInvoice, {.retry_key = "k"}).value(), 1);
+  EXPECT_EQ(store->Execute(peek, {.retry_key = "k", .request = "r"}).value(), 7);
+  EXPECT_THAT(store->Execute(refuse, {.retry_key = "k", .request = "r"}).status(),
+              StatusIs(StatusCode::kNotFound));
+  EXPECT_EQ(store->Execute(NextInvoice, {.retry_key = "k", .request = "r"}).value(), 1);
 }
 
 TEST_F(LibraryTest, ExecuteFailsIfTheRetryKeyHasNoResultOfItsType) {
-  ASSERT_OK(store->Write(Deposit, {.retry_key = "written"}));
-  EXPECT_THAT(store->Execute(NextInvoice, {.retry_key = "written"}).status(),
+  ASSERT_OK(store->Write(Deposit, {.retry_key = "written", .request = "r"}));
+  EXPECT_THAT(store->Execute(NextInvoice, {.retry_key = "written", .request = "r"}).status(),
               StatusIs(StatusCode::kAlreadyExists, HasSubstr("no result is stored")));
   const auto print = [](const Reader&) { return Outcome<Receipt>{{kNotes.Append("")}, {"paid"}}; };
   for (int i = 0; i < 2; ++i) {
-    EXPECT_EQ(store->Execute(print, {.retry_key = "receipt"}).value().text, "paid");
+    EXPECT_EQ(store->Execute(print, {.retry_key = "receipt", .request = "r"}).value().text, "paid");
   }
-  EXPECT_THAT(store->Execute(NextInvoice, {.retry_key = "receipt"}).status(),
+  EXPECT_THAT(store->Execute(NextInvoice, {.retry_key = "receipt", .request = "r"}).status(),
               StatusIs(StatusCode::kAlreadyExists, HasSubstr("cannot be read")));
   EXPECT_EQ(store->Read(kAccounts, "invoices").value(), 0);
 }
@@ -55,7 +57,7 @@ TEST_F(LibraryTest, OnlyARetryKeyNeedsACodec) {
   const auto make = [](const Reader&) {
     return Outcome<std::unique_ptr<int>>{{kAccounts.Append("a", "1")}, std::make_unique<int>(5)};
   };
-  EXPECT_THAT(store->Execute(make, {.retry_key = "k"}).status(),
+  EXPECT_THAT(store->Execute(make, {.retry_key = "k", .request = "r"}).status(),
               StatusIs(StatusCode::kInvalidArgument, HasSubstr("ResultCodec")));
   EXPECT_EQ(*store->Execute(make).value(), 5);
   EXPECT_EQ(store->Read(kAccounts, "a").value(), 1);
@@ -117,6 +119,41 @@ TEST_F(LibraryTest, NoResultComesFromARoundWhoseCommitFailed) {
   stored.pop_back();
   EXPECT_THAT(seen, testing::UnorderedElementsAreArray(stored));
   store.reset();
+}
+
+TEST_F(LibraryTest, ARetryKeyNeedsItsRequest) {
+  EXPECT_THAT(store->Write(Deposit, {.retry_key = "k"}).status(),
+              StatusIs(StatusCode::kInvalidArgument, HasSubstr("add .request")));
+  EXPECT_EQ(store->Read(kAccounts, "a").value(), 0);
+}
+
+TEST_F(LibraryTest, ARetryKeyBelongsToItsTenant) {
+  const auto peer = OpenPeer();
+  for (Store* process : {store.get(), peer.get()}) {
+    int invoice = 0;
+    for (const char* tenant : {"", "acme", "globex"}) {
+      const WriteOptions once = {.retry_key = "k", .request = "r", .tenant = tenant};
+      EXPECT_EQ(process->Execute(NextInvoice, once).value(), ++invoice);
+    }
+  }
+}
+
+TEST_F(LibraryTest, AKeyOfAnOlderReleaseMatchesAnyTenantAndWithoutARequestAnyRequest) {
+  Book("a", {1});
+  Sql("insert into halo_idempotency values (sha256('bare'), sha256(''), 'R7', 1, now()),"
+      " (sha256('full'), sha256('tea'), 'R8', 1, now())");
+  const auto peer = OpenPeer();
+  for (Store* process : {store.get(), peer.get()}) {
+    for (const char* tenant : {"", "acme"}) {
+      const auto retry = [&](const char* key, const char* request) {
+        return process->Execute(NextInvoice,
+                                {.retry_key = key, .request = request, .tenant = tenant});
+      };
+      EXPECT_EQ(retry("bare", "anything").value(), 7);
+      EXPECT_EQ(retry("full", "tea").value(), 8);
+      EXPECT_THAT(retry("full", "coffee").status(), StatusIs(StatusCode::kAlreadyExists));
+    }
+  }
 }
 
 }  // namespace

@@ -99,6 +99,7 @@ class Interception {
 struct InterceptedEngine final : Engine {
   explicit InterceptedEngine(std::unique_ptr<Engine> engine) : behind(std::move(engine)) {
     hooked.hooks.before_begin = [this] {
+      ++begins;
       support::WaitFor([this] { return !holds_writes; }, support::Soon());
       return failures-- > 0 ? absl::UnavailableError("away") : absl::OkStatus();
     };
@@ -120,6 +121,7 @@ struct InterceptedEngine final : Engine {
   std::unique_ptr<Engine> behind;
   support::HookedJournal hooked{behind->journal()};
   std::atomic<bool> holds_writes = false;
+  std::atomic<int> begins = 0;
   std::atomic<int> failures = 0;
   Interception after_rows;
 };

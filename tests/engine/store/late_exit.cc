@@ -12,7 +12,7 @@ struct UsedAtExit {
       return engine::Changes(9, notes.Append(""));
     };
     // The wait outlasts the proof of the write, so that the read needs a heartbeat.
-    const bool works = store->Write(note, {.retry_key = "last"}).ok() &&
+    const bool works = store->Write(note, {.retry_key = "last", .request = "r"}).ok() &&
                        store->Subscribe(idle).Next(std::chrono::milliseconds(1100)).ok() &&
                        store->Read([](const auto&) {}, engine::Freshness::kProven).ok();
     store.reset();
@@ -29,6 +29,6 @@ struct UsedAtExit {
 int main(int /*argc*/, char** argv) {
   global.store = engine::Store::Open(argv[1], {global.notes, global.idle}).value();
   const auto note = [](const engine::Reader&) { return engine::Changes{global.notes.Append("")}; };
-  global.store->Write(note, {.retry_key = "first"}).IgnoreError();
+  global.store->Write(note, {.retry_key = "first", .request = "r"}).IgnoreError();
   return 2;
 }

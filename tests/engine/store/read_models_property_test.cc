@@ -161,7 +161,7 @@ TEST_F(ReadModelPropertyTest, EachEqualsOneThatIsComputedFromTheJournal) {
   ExpectAsJournal("live");
   const Tx middle = WriteAtRandom();
   EXPECT_GT(Raw(middle), store->runtime().committer().counters().batches)
-      << "some rounds were later ones";
+      << "some writes shared a commit";
 
   const PastStore past = PastStore::Open(url, declared_models, early).value();
   ASSERT_OK(past.Read([&](const Reader& state) {
@@ -192,7 +192,8 @@ TEST_F(ReadModelPropertyTest, EachEqualsOneThatIsComputedFromTheJournal) {
   ExpectAsJournal("after compaction");
 
   const StateTable<int> newer(2, "limits", [](const Record&) { return 0; });
-  const auto peer = Store::Open(url, {newer}).value();
+  const UniqueIndex<int> newer_index(newer, "by-limit", NumberUnlessZero);
+  const auto peer = Store::Open(url, {newer, newer_index}).value();
   ASSERT_OK(Commit(*store, {limits.Put("stopped", "1000")}));
   ASSERT_OK(Commit(*peer, {newer.Put("stopped", "unknown")}));
   EXPECT_THAT(ReadRows(*store, by_limit).status(), StatusIs(StatusCode::kDataLoss));

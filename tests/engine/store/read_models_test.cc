@@ -173,25 +173,10 @@ TEST_F(ReadModelTest, AQueryReturnsItsValueOrAnyError) {
               StatusIs(StatusCode::kNotFound));
 }
 
-TEST_F(ReadModelTest, RowsThatClashAlreadyAreKeptAndNamed) {
-  const auto without_index = OpenPeer();
-  ASSERT_OK(Commit(*without_index,
-                   {kLimits.Put("a", "1"), kLimits.Put("b", "1"), kLimits.Put("c", "1")}));
-  EXPECT_OK(SetLimit("a", 1));
-  EXPECT_THAT(SetLimit("d", 1), StatusIs(StatusCode::kAlreadyExists));
-  EXPECT_OK(SetLimit("a", 2));
-  const StoreHealth health = store->Health();
-  ASSERT_EQ(health.clashes.size(), 1U);
-  EXPECT_EQ(health.clashes[0].index + " " + health.clashes[0].key, "by-limit 1");
-  EXPECT_THAT(health.clashes[0].rows, ElementsAre("b", "c"));
-  EXPECT_THAT(store->Metrics(), HasSubstr("halo_index_clashes{index=\"by-limit\"} 1\n"));
-  EXPECT_OK(Commit(*store, {kLimits.Remove("c")}));
-  EXPECT_THAT(store->Health().clashes, testing::IsEmpty());
-}
-
 TEST_F(ReadModelTest, ProcessesThatDeclareDifferentOnesProveTheirReadsToEachOther) {
   const auto plain = OpenPeer();
-  ASSERT_OK(Commit(*plain, {kAccounts.Append("a", "3"), kLimits.Put("a", "1")}));
+  ASSERT_OK(Commit(*plain, {kAccounts.Append("a", "3")}));
+  ASSERT_OK(SetLimit("a", 1));
   EXPECT_EQ(store->Read(sums, "odd", Freshness::kProven).value(), 3);
   EXPECT_EQ(plain->Read(kAccounts, "a", Freshness::kProven).value(), 3);
   for (const Stream& stream : {Stream(kAccounts), Stream(kLimits)}) {
@@ -222,7 +207,7 @@ TEST_F(ReadModelTest, AWriteIsRefusedIfAFunctionOfAReadModelRefusesIt) {
   const Index<int> picky(kLimits, "picky", [](int limit) -> absl::StatusOr<std::string> {
     return limit < 0 ? absl::StatusOr<std::string>(absl::OutOfRangeError("negative")) : "fine";
   });
-  store = Store::Open(url, {kLimits, kNotes, picky, note_sums}).value();
+  store = Store::Open(url, {kLimits, kNotes, by_limit, picky, note_sums}).value();
   EXPECT_THAT(SetLimit("a", -1), StatusIs(StatusCode::kOutOfRange, HasSubstr("picky: negative")));
   EXPECT_THAT(Commit(*store, {kNotes.Append("no number")}),
               StatusIs(StatusCode::kInternal, HasSubstr("note-sums")));

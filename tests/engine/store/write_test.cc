@@ -135,8 +135,8 @@ TEST_F(LibraryTest, RefusesReadsThatBypassTheFootprint) {
 
 TEST_F(LibraryTest, RetryKeyCommitsOnceAcrossReplicas) {
   const auto deposit = [](const Reader&) { return Changes{kAccounts.Append("a", "5")}; };
-  const WriteResult first = store->Write(deposit, {.retry_key = "k"}).value();
-  const WriteResult second = OpenPeer()->Write(deposit, {.retry_key = "k"}).value();
+  const WriteResult first = store->Write(deposit, {.retry_key = "k", .request = "r"}).value();
+  const WriteResult second = OpenPeer()->Write(deposit, {.retry_key = "k", .request = "r"}).value();
   EXPECT_TRUE(!first.is_repeated && second.is_repeated);
   EXPECT_EQ(first.tx, second.tx);
   EXPECT_THAT(store->Write(deposit, {.retry_key = "k", .request = "other"}).status(),
@@ -245,6 +245,31 @@ TEST_F(LibraryTest, RandomPutsAndRemovalsSurviveCompaction) {
     state.ForEach(kLimits, "", [&](std::string_view key, int n) { replayed.emplace(key, n); });
   }));
   EXPECT_EQ(replayed, model);
+}
+
+TEST_F(LibraryTest, ALeadersWriteIsFencedWithoutAskingForIt) {
+  const auto other = Store::Open(":memory:", {kAccounts}).value();
+  std::vector<absl::Status> writes;
+  std::atomic<bool> is_done = false;
+  const auto lead = [&](Term& /*term*/) {
+    if (!is_done) {
+      writes.push_back(store->Write(Deposit).status());
+      Sql("update halo_leases set holder = 'next', token = token + 1 where name = 'interest'");
+      writes.push_back(store->Write(Deposit).status());
+      writes.push_back(other->Write(Deposit).status());
+      Thread("helper", [&] { writes.push_back(store->Write(Deposit).status()); }).Join();
+      is_done = true;
+    }
+    return absl::OkStatus();
+  };
+  const auto job = store->RunAsLeader("interest", lead).value();
+  ASSERT_TRUE(support::WaitFor([&] { return is_done.load(); }, support::Soon()));
+  const auto is_ok = StatusIs(StatusCode::kOk);
+  EXPECT_THAT(writes, ElementsAre(is_ok,
+                                  StatusIs(StatusCode::kFailedPrecondition,
+                                           HasSubstr("write from another thread")),
+                                  is_ok, is_ok));
+  EXPECT_TRUE(IsFenced(writes[1]));
 }
 
 }  // namespace
