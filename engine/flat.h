@@ -29,22 +29,35 @@ absl::StatusOr<const Root*> DecodeFlat(const Record& record) {
   return flatbuffers::GetRoot<Root>(bytes);
 }
 
-// Finishes the builder, and returns its bytes.
+// Finishes the builder, and returns its bytes. If the schema has a file_identifier, pass what its
+// generated function returns, such as `PaymentIdentifier()`.
 template <class Root>
-std::string EncodeFlat(flatbuffers::FlatBufferBuilder& builder, flatbuffers::Offset<Root> root) {
-  builder.Finish(root);
+std::string EncodeFlat(flatbuffers::FlatBufferBuilder& builder, flatbuffers::Offset<Root> root,
+                       const char* file_identifier = nullptr) {
+  builder.Finish(root, file_identifier);
   return {reinterpret_cast<const char*>(builder.GetBufferPointer()), builder.GetSize()};
 }
 
-// Returns the bytes of an object of `flatc --gen-object-api`.
+// Returns the bytes of an object of `flatc --gen-object-api`. They include the values that equal
+// their field's default, so a later schema with another default reads the same values.
 template <class Object>
-std::string EncodeFlat(const Object& object) {
+std::string EncodeFlat(const Object& object, const char* file_identifier = nullptr) {
   flatbuffers::FlatBufferBuilder builder;
-  return EncodeFlat(builder, Object::TableType::Pack(builder, &object));
+  builder.ForceDefaults(true);
+  return EncodeFlat(builder, Object::TableType::Pack(builder, &object), file_identifier);
+}
+
+// Private to Halo.
+inline const char* NoFileIdentifier() {
+  return nullptr;
 }
 
 // An EventTable whose events have the root type Event. Bytes that do not verify never commit.
-template <class State, class Event>
+//
+// If the schema has a file_identifier, name its generated function last, as in
+// `FlatTable<Till, Payment, PaymentIdentifier>`. Append then writes the identifier into each event.
+// The table reads events with and without it.
+template <class State, class Event, const char* (*kIdentifier)() = NoFileIdentifier>
 class FlatTable : public EventTable<State> {
  public:
   // `evolve` takes `(State, const Event&)`, and then `const Record&` if it needs the key or the
@@ -60,12 +73,12 @@ class FlatTable : public EventTable<State> {
 
   Change Append(std::string key, flatbuffers::FlatBufferBuilder& builder,
                 flatbuffers::Offset<Event> event) const {
-    return EventTable<State>::Append(std::move(key), EncodeFlat(builder, event));
+    return EventTable<State>::Append(std::move(key), EncodeFlat(builder, event, kIdentifier()));
   }
   template <class Object>
     requires std::same_as<typename Object::TableType, Event>
   Change Append(std::string key, const Object& event) const {
-    return EventTable<State>::Append(std::move(key), EncodeFlat(event));
+    return EventTable<State>::Append(std::move(key), EncodeFlat(event, kIdentifier()));
   }
 
   // Private to Halo. It hides that of Stream.

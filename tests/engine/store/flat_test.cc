@@ -39,6 +39,33 @@ TEST_F(FlatTableTest, FunctionsGetTypedEventsFromObjectsAndBuilders) {
   EXPECT_EQ(DecodeFlat<Payment>(record).value()->cents(), 7);
 }
 
+TEST(EncodeFlatTest, ValueThatEqualsTheDefaultOutlivesAChangeOfTheDefault) {
+  Record record;
+  record.payload = Payload(EncodeFlat(flat_test::TransferT()));
+  EXPECT_EQ(DecodeFlat<flat_test::LaterTransfer>(record).value()->fee(), 30);
+}
+
+TEST_F(FlatTableTest, EventsHaveTheFileIdentifierAndThoseWithoutItStillDecode) {
+  const FlatTable<std::int64_t, Payment, flat_test::PaymentIdentifier> marked(
+      1, "marked", [](std::int64_t sum, const Payment& payment) { return sum + payment.cents(); });
+  const auto till = Store::Open(":memory:", {marked}).value();
+  flat_test::PaymentT object;
+  object.cents = 5;
+  flatbuffers::FlatBufferBuilder builder;
+  ASSERT_OK(Commit(*till, {marked.Append("a", object),
+                           marked.Append("a", builder, flat_test::CreatePayment(builder, 7)),
+                           Change{marked, "a", EncodeFlat(object)}}));
+  EXPECT_EQ(till->Read(marked, "a").value(), 17);
+  const std::vector<Record> records = till->History(marked, "a").value();
+  std::vector<bool> verified;
+  for (const Record& record : records) {
+    flatbuffers::Verifier verifier(
+        reinterpret_cast<const std::uint8_t*>(record.payload.view().data()), record.payload.size());
+    verified.push_back(flat_test::VerifyPaymentBuffer(verifier));
+  }
+  EXPECT_THAT(verified, testing::ElementsAre(true, true, false));
+}
+
 TEST_F(FlatTableTest, BytesThatDoNotVerifyNeverCommit) {
   flat_test::PaymentT object;
   object.payer = "ada";
