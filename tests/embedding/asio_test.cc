@@ -1,8 +1,13 @@
 #include "engine/asio.h"
 
+#include <latch>
+
+#include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/bind_executor.hpp>
 #include <boost/asio/co_spawn.hpp>
+#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/thread_pool.hpp>
 #include <boost/asio/use_future.hpp>
 #include <gmock/gmock.h>
@@ -96,6 +101,112 @@ TEST_F(AsioTest, BlockingCallRunsOnThePool) {
     return store->Purge(counts);
   };
   EXPECT_THAT(Run(asio::RunBlocking(pool, call)), StatusIs(StatusCode::kInvalidArgument));
+}
+
+class AsioCancellationTest : public AsioTest {
+ protected:
+  static constexpr Duration kLong = std::chrono::seconds(20);
+
+  // The operation adds its status to `ends`, and Cancel cancels it.
+  auto Token() {
+    const auto keep = [this](const auto& result) { ends.push_back(result.status()); };
+    return boost::asio::bind_cancellation_slot(signal.slot(),
+                                               boost::asio::bind_executor(loop, keep));
+  }
+  void Cancel() { signal.emit(boost::asio::cancellation_type::terminal); }
+  std::vector<absl::Status> TakeEnds() {
+    loop.restart();
+    loop.run();
+    return std::exchange(ends, {});
+  }
+  void WriteNote() {
+    ASSERT_OK(small->Write([&](const Reader&) { return Changes{notes.Append("hello")}; }));
+  }
+
+  std::latch may_go_on{1};
+  boost::asio::cancellation_signal signal;
+  std::vector<absl::Status> ends;
+  std::unique_ptr<Store> small = Store::Open(":memory:", {counts, notes}, {.max_calls = 3}).value();
+};
+
+TEST_F(AsioCancellationTest, TimerEndsNextAnyNumberOfTimesAndTheLastOneGetsItsRecord) {
+  const auto body = [&]() -> awaitable<absl::Status> {
+    using boost::asio::experimental::awaitable_operators::operator||;
+    const Checkpoint start;
+    boost::asio::steady_timer timer(loop);
+    for (int turn = 0; turn < 20; ++turn) {
+      timer.expires_after(std::chrono::milliseconds(1));
+      const auto first = co_await (asio::Next(*small, notes, start, kLong) ||
+                                   timer.async_wait(boost::asio::use_awaitable));
+      EXPECT_EQ(first.index(), 1U);
+      if (small->Metrics().find("\nhalo_calls_in_flight 1\n") == std::string::npos) {
+        co_return absl::InternalError("the cancelled calls do not share one place");
+      }
+    }
+    boost::asio::post(loop, [&] { WriteNote(); });
+    HALO_CO_ASSIGN_OR_RETURN(const auto page, co_await asio::Next(*small, notes, start, kLong));
+    EXPECT_EQ(page.size(), 1U);
+    co_return absl::OkStatus();
+  };
+  EXPECT_OK(Run(body()));
+}
+
+TEST_F(AsioCancellationTest, CancelledNextHoldsBackNoShorterWaitAndNoOtherStream) {
+  WriteNote();
+  asio::Next(*small, counts, Checkpoint(), kLong, Token());
+  Cancel();
+  asio::Next(*small, counts, Checkpoint(), Duration::zero(), Token());
+  asio::Next(*small, std::vector<Stream>{notes}, MergedCheckpoint(), Duration::max(), Token());
+  EXPECT_THAT(TakeEnds(), testing::ElementsAre(StatusIs(StatusCode::kCancelled), absl::OkStatus(),
+                                               absl::OkStatus()));
+  EXPECT_THAT(small->Metrics(), testing::HasSubstr("\nhalo_calls_in_flight 1\n"));
+  Cancel();
+  EXPECT_THAT(TakeEnds(), testing::IsEmpty());
+}
+
+TEST_F(AsioCancellationTest, ClosingTheStoreEndsANextThatWaitsForItsPlace) {
+  asio::Next(*small, notes, Checkpoint(), kLong, Token());
+  Cancel();
+  asio::Next(*small, notes, Checkpoint(), 2 * kLong, Token());
+  small.reset();
+  const auto is_cancelled = StatusIs(StatusCode::kCancelled);
+  EXPECT_THAT(TakeEnds(), testing::ElementsAre(is_cancelled, is_cancelled));
+}
+
+TEST_F(AsioCancellationTest, FunctionOfACancelledReadNeverRuns) {
+  small->ReadAsync([&](const Reader&) { may_go_on.wait(); }, [](const absl::Status&) {},
+                   Freshness::kCached);
+  const auto runs = std::make_shared<int>(0);
+  const auto read = [runs](const Reader&) { return ++*runs; };
+  for (int turn = 0; turn < 20; ++turn) {
+    asio::Read(*small, read, Freshness::kLatest, std::nullopt, Token());
+    Cancel();
+  }
+  EXPECT_EQ(runs.use_count(), 2);
+  asio::Read(*small, read, Freshness::kLatest, std::nullopt, Token());
+  may_go_on.count_down();
+  std::vector<absl::Status> all = TakeEnds();
+  EXPECT_OK(all.back());
+  all.pop_back();
+  EXPECT_THAT(all,
+              testing::AllOf(testing::SizeIs(20), testing::Each(StatusIs(StatusCode::kCancelled))));
+  EXPECT_EQ(*runs, 1);
+}
+
+TEST_F(AsioCancellationTest, ReadWhoseFunctionHasBegunEndsOnlyAfterIt) {
+  std::latch has_begun(1);
+  const auto read = [&](const Reader&) {
+    has_begun.count_down();
+    may_go_on.wait();
+    return 1;
+  };
+  asio::Read(*small, read, Freshness::kLatest, std::nullopt, Token());
+  has_begun.wait();
+  Cancel();
+  loop.poll();
+  EXPECT_THAT(ends, testing::IsEmpty());
+  may_go_on.count_down();
+  EXPECT_THAT(TakeEnds(), testing::ElementsAre(absl::OkStatus()));
 }
 
 TEST(HttpStatusTest, OnlyAnUnknownOutcomeIs504) {
