@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include <string_view>
+
 #include <absl/status/status.h>
 
 namespace engine::inline libhalo {
@@ -38,5 +40,8 @@ inline unsigned HttpStatusOf(const absl::Status& status) {
       return 500;
   }
 }
+
+// Private to Halo. It is for engine/beast.h, which cannot include the engine's logger.
+void LogFailedHandler(std::string_view method, std::string_view path, std::string_view why);
 
 }  // namespace engine::inline libhalo

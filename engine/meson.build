@@ -26,7 +26,7 @@ engine_lib = static_library('engine',
         'follower_lost.cc', 'roster.cc', 'lineage.cc', 'lineage_writer.cc',
         'followed_stream.cc', 'stream_loader.cc',
          'row_damage.cc', 'uncommitted_view.cc', 'rounds.cc',
-        'timed_holder.cc'),
+        'timed_holder.cc', 'http_status.cc'),
   kwargs: engine_part,
   dependencies: [pch_dep, base_dep])
 engine_dep = declare_dependency(link_with: engine_lib, dependencies: [base_dep])

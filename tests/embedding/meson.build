@@ -24,7 +24,8 @@ orders_example = executable('orders', files('../../engine/examples/orders/main.c
   cpp_args: ['-isystem' + meson.current_build_dir(),
              '-isystem' + meson.project_source_root() / 'engine/examples/orders'],
   override_options: unoptimised, dependencies: [flatbuffers_dep, store_dep, third_party_dep])
-orders_test = executable('orders_test', files('asio_test.cc', 'orders_test.cc'), orders_records,
+orders_test = executable('orders_test', files('asio_test.cc', 'beast_test.cc', 'orders_test.cc'),
+  orders_records,
   override_options: unoptimised, cpp_args: '-DHALO_ORDERS="' + orders_example.full_path() + '"',
   dependencies: [engine_support_dep, flatbuffers_dep, json_dep, postgres_support_dep, store_dep,
                  third_party_dep])
