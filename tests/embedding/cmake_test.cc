@@ -35,5 +35,19 @@ TEST_F(EmbeddingTest, CMakeAcceptsThisReleaseForEarlierVersionsOnly) {
             "1 1 1 1 0 0 0 0\n");
 }
 
+TEST_F(EmbeddingTest, CMakeRefusesAComponentThatThePackageLacks) {
+  Install();
+  EXPECT_EQ(Shell(R"sh(
+    printf '%s\n' 'cmake_minimum_required(VERSION 3.16)' 'project(asks CXX)' >CMakeLists.txt
+    for request in 'COMPONENTS server' 'COMPONENTS engine' 'COMPONENTS engine server' \
+        'OPTIONAL_COMPONENTS server'; do
+      echo "find_package(halo-engine CONFIG QUIET $request)"
+      echo 'message(${halo-engine_FOUND})'
+    done >>CMakeLists.txt
+    cmake -B build -G Ninja -DCMAKE_PREFIX_PATH="$PWD/root" 2>&1 >/dev/null | xargs
+  )sh"),
+            "0 1 0 1\n");
+}
+
 }  // namespace
 }  // namespace embedding
