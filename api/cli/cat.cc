@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -16,11 +15,13 @@
 #include "api/cli/print.h"
 #include "api/cli/row_printer.h"
 #include "api/cli/storage.h"
+#include "api/cli/stream_place.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/terminal_text.h"
 #include "engine/base/mutex.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/text.h"
 #include "projections/search/json_scan.h"
 
 namespace api::cli {
@@ -32,67 +33,92 @@ using engine::StreamSpec;
 
 constexpr engine::Duration kPause = std::chrono::milliseconds(500);
 
-// Where a reader is in one stream.
-struct Place {
-  StreamSpec spec;
-  std::uint64_t next = 1;
+struct NamedEnd {
+  std::string stream;
+  engine::Checkpoint end;
 };
 
-bool IsPast(const Place& place, const CatFlags& flags) {
-  return flags.to.has_value() && place.next > *flags.to;
-}
-
-// Prints what is there of one stream.
-absl::Status CatStream(engine::Journal& journal, const CatFlags& flags, RowPrinter& printer,
-                       Place& place, std::ostream& out) {
-  while (!IsPast(place, flags)) {
-    ASSIGN_OR_RETURN(const std::vector<Record> rows,
-                     journal.ReadStream(place.spec.id, engine::Position{place.next}, kRowsAtOnce,
-                                        Deadline::Infinite()));
-    if (rows.empty()) {
-      break;
+// The command's places in the streams that its flags choose, in the store's order.
+class CatPlaces {
+ public:
+  static absl::StatusOr<CatPlaces> Make(const CatFlags& flags) {
+    ASSIGN_OR_RETURN(const RecordRange range, RecordRange::Parse(flags.from, flags.to));
+    if (range.after.has_value() && flags.stream.empty()) {
+      return absl::InvalidArgumentError("a checkpoint is of one stream, so it needs --stream");
     }
-    for (const Record& row : rows) {
-      if (flags.to.has_value() && Raw(row.position) > *flags.to) {
-        place.next = Raw(row.position);
-        return absl::OkStatus();
+    return CatPlaces(flags, range);
+  }
+
+  // Takes the ends of all the store's streams.
+  absl::Status TakeEnds(std::vector<NamedEnd> ends) {
+    std::erase_if(ends, [this](const NamedEnd& named) {
+      return !flags_.stream.empty() && named.stream != flags_.stream;
+    });
+    if (ends.empty()) {
+      return absl::NotFoundError("there is no stream " + flags_.stream);
+    }
+    if (places_.empty()) {
+      const auto position = [](const NamedEnd& named) { return named.end.position(); };
+      RETURN_IF_ERROR(range_.CheckBeginsBy(position(std::ranges::max(ends, {}, position))));
+    }
+    for (const auto& [stream, end] : ends) {
+      if (std::ranges::find(places_, stream, &StreamPlace::stream) == places_.end()) {
+        RecordRange range = range_;
+        range.first = flags_.tail && !flags_.from ? Raw(end.position()) + 1 : range.first;
+        places_.emplace_back(stream, range);
       }
-      RETURN_IF_ERROR(CheckRow(row, place.spec.name));
-      ASSIGN_OR_RETURN(const std::string line, printer.Line(row, place.spec.name));
-      out << PrintableJson(line) << "\n";
-      place.next = Raw(row.position) + 1;
     }
+    for (StreamPlace& place : places_) {
+      const auto named = std::ranges::find(ends, place.stream(), &NamedEnd::stream);
+      RETURN_IF_ERROR(place.TakeEnd(named == ends.end() ? engine::Checkpoint() : named->end));
+    }
+    return absl::OkStatus();
   }
-  return absl::OkStatus();
-}
 
-absl::StatusOr<std::vector<Place>> PlacesOf(engine::Journal& journal, const CatFlags& flags) {
-  std::vector<Place> places;
-  if (flags.stream.empty()) {
-    for (const StreamSpec& spec : journal.catalogue()) {
-      places.push_back({spec});
+  // Calls `print_page` until each stream is printed up to its end.
+  absl::Status Print(absl::FunctionRef<absl::Status(StreamPlace&)> print_page, std::ostream& out) {
+    for (StreamPlace& place : places_) {
+      while (place.has_more() && out.good()) {
+        RETURN_IF_ERROR(print_page(place));
+      }
     }
-  } else {
-    ASSIGN_OR_RETURN(StreamSpec spec, FindStream(journal.catalogue(), flags.stream));
-    places.push_back({std::move(spec)});
+    out.flush();
+    return absl::OkStatus();
   }
+
+  bool WaitsForMore(const std::ostream& out) const {
+    return flags_.follow && out.good() && !std::ranges::all_of(places_, &StreamPlace::is_past);
+  }
+
+ private:
+  CatPlaces(const CatFlags& flags, const RecordRange& range) : flags_(flags), range_(range) {}
+
+  const CatFlags& flags_;
+  RecordRange range_;
+  std::vector<StreamPlace> places_;
+};
+
+// It asks one question if nothing is new, however many streams there are.
+absl::Status CatStoredStreams(engine::Journal& journal, RowPrinter& printer, CatPlaces& places,
+                              std::ostream& out) {
   ASSIGN_OR_RETURN(const auto tails, journal.Tails(Deadline::Infinite()));
-  for (Place& place : places) {
-    const auto tail = std::ranges::find(tails, place.spec.id, &engine::StreamTail::stream);
-    const bool from_the_end = flags.tail && tail != tails.end();
-    place.next =
-        std::max<std::uint64_t>(flags.from.value_or(from_the_end ? Raw(tail->position) + 1 : 1), 1);
+  std::vector<NamedEnd> ends;
+  for (const StreamSpec& spec : journal.catalogue()) {
+    ends.push_back({spec.name, EndOfStream(tails, spec.id)});
   }
-  return places;
-}
-
-absl::Status CatAll(engine::Journal& journal, const CatFlags& flags, RowPrinter& printer,
-                    std::vector<Place>& places, std::ostream& out) {
-  for (Place& place : places) {
-    RETURN_IF_ERROR(CatStream(journal, flags, printer, place, out));
-  }
-  out.flush();
-  return absl::OkStatus();
+  RETURN_IF_ERROR(places.TakeEnds(std::move(ends)));
+  const auto print_page = [&](StreamPlace& place) -> absl::Status {
+    ASSIGN_OR_RETURN(const StreamSpec spec, FindStream(journal.catalogue(), place.stream()));
+    ASSIGN_OR_RETURN(const std::vector<Record> rows,
+                     journal.ReadStream(spec.id, place.next(), kRowsAtOnce, Deadline::Infinite()));
+    return place.TakePage(rows, [&](const Record& row) -> absl::Status {
+      RETURN_IF_ERROR(CheckRow(row, spec.name));
+      ASSIGN_OR_RETURN(const std::string line, printer.Line(row, spec.name));
+      out << PrintableJson(line) << "\n";
+      return absl::OkStatus();
+    });
+  };
+  return places.Print(print_page, out);
 }
 
 void Pause() {
@@ -104,19 +130,10 @@ void Pause() {
   }
 }
 
-absl::StatusOr<bool> HasMore(engine::Journal& journal, const std::vector<Place>& places) {
-  ASSIGN_OR_RETURN(const auto tails, journal.Tails(Deadline::Infinite()));
-  return std::ranges::any_of(places, [&](const Place& place) {
-    const auto tail = std::ranges::find(tails, place.spec.id, &engine::StreamTail::stream);
-    return tail != tails.end() && Raw(tail->position) >= place.next;
-  });
-}
-
 // A data directory is opened anew after it was written to: what was opened shows one moment.
 absl::Status Follow(std::unique_ptr<engine::Engine> store, std::string mark, const CatFlags& flags,
-                    RowPrinter& printer, std::vector<Place>& places, std::ostream& out) {
-  const auto is_past = [&](const Place& place) { return IsPast(place, flags); };
-  while (out.good() && !std::ranges::all_of(places, is_past)) {
+                    RowPrinter& printer, CatPlaces& places, std::ostream& out) {
+  while (places.WaitsForMore(out)) {
     if (!flags.store.data_dir.empty()) {
       store.reset();  // An open snapshot would keep the server's write-ahead log growing.
     }
@@ -129,21 +146,17 @@ absl::Status Follow(std::unique_ptr<engine::Engine> store, std::string mark, con
       mark = std::move(now);
       ASSIGN_OR_RETURN(store, OpenStore(flags.store, Stores::kAny));
     }
-    // One question a pause, however many streams there are.
-    ASSIGN_OR_RETURN(const bool has_more, HasMore(store->journal(), places));
-    if (has_more) {
-      RETURN_IF_ERROR(CatAll(store->journal(), flags, printer, places, out));
-    }
+    RETURN_IF_ERROR(CatStoredStreams(store->journal(), printer, places, out));
   }
   return absl::OkStatus();
 }
 
 // Returns the body as it came, so that records keep the order of their members and their numbers.
-absl::StatusOr<std::string> FetchRecords(const RecordsFlags& flags, const Place& place) {
-  ASSIGN_OR_RETURN(const std::string name, PathSegment(place.spec.name));
-  const std::string path =
-      absl::StrFormat("/api/v1/streams/%s/records?from=%d&limit=%d&below_floor=true%s", name,
-                      place.next, kRowsAtOnce, flags.mask.show_secrets ? "&show_secrets=true" : "");
+absl::StatusOr<std::string> FetchRecords(const RecordsFlags& flags, const StreamPlace& place) {
+  ASSIGN_OR_RETURN(const std::string name, PathSegment(place.stream()));
+  const std::string path = absl::StrFormat(
+      "/api/v1/streams/%s/records?from=%d&limit=%d&below_floor=true%s", name, Raw(place.next()),
+      kRowsAtOnce, flags.mask.show_secrets ? "&show_secrets=true" : "");
   ASSIGN_OR_RETURN(const TransferRequest request, AuthorizedRequest(flags.server, path));
   ASSIGN_OR_RETURN(TransferAnswer answer, Transfer(request, std::atomic<bool>(false)));
   if (answer.status != 200) {
@@ -159,56 +172,48 @@ std::string_view RawMemberOf(std::string_view object, const std::string& key) {
   return projections::search::FindMember(object, {&key, 1}).text;
 }
 
-// Prints a server's records of one stream, at least up to `head`.
-absl::Status CatServedStream(const RecordsFlags& flags, std::uint64_t head, Place& place,
-                             std::ostream& out) {
-  while (place.next <= head && !IsPast(place, flags) && out.good()) {
-    ASSIGN_OR_RETURN(const std::string page, FetchRecords(flags, place));
-    const std::uint64_t asked = place.next;
-    for (projections::search::JsonMembers rows(RawMemberOf(page, "records")); rows.Next();) {
-      const std::string_view digits = RawMemberOf(rows.value().text, "position");
-      std::uint64_t position = 0;
-      std::from_chars(digits.data(), digits.data() + digits.size(), position);
-      if (position < place.next) {
-        return absl::DataLossError("the server's records are out of order");
-      }
-      place.next = position;
-      if (IsPast(place, flags)) {
-        return absl::OkStatus();
-      }
-      out << Printable(PrintableJson(rows.value().text)) << "\n";
-      ++place.next;
-    }
-    if (place.next == asked) {
-      return absl::DataLossError(absl::StrFormat("the server has no record %d of stream %s", asked,
-                                                 Printable(place.spec.name)));
-    }
-  }
-  return absl::OkStatus();
+// Returns 0 unless the text begins with such a number.
+std::uint64_t LeadingNumberOf(std::string_view text, int base) {
+  std::uint64_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number, base);
+  return number;
 }
 
-// Asks for all heads at once, and prints the streams that have records after their place.
-absl::Status CatServedStreams(const RecordsFlags& flags, std::map<std::string, Place>& places,
-                              std::ostream& out) {
+absl::Status CatServedPage(const RecordsFlags& flags, StreamPlace& place, std::ostream& out) {
+  ASSIGN_OR_RETURN(const std::string page, FetchRecords(flags, place));
+  std::vector<Record> rows;  // The payload of each is its line.
+  for (projections::search::JsonMembers lines(RawMemberOf(page, "records")); lines.Next();) {
+    const std::string_view line = lines.value().text;
+    const auto number = [line](const std::string& key, int base) {
+      return LeadingNumberOf(engine::Trim(RawMemberOf(line, key), "\""), base);
+    };
+    Record& row = rows.emplace_back();
+    row.position = engine::Position{number("position", 10)};
+    row.checksum = number("checksum", 16);
+    row.digest = engine::Digest{number("digest", 16)};
+    row.payload = engine::Payload(line);
+  }
+  return place.TakePage(rows, [&out](const Record& row) {
+    out << Printable(PrintableJson(row.payload.view())) << "\n";
+    return absl::OkStatus();
+  });
+}
+
+absl::Status CatServedStreams(const RecordsFlags& flags, CatPlaces& places, std::ostream& out) {
   ASSIGN_OR_RETURN(const JsonValue list,
                    HavingMember("streams", CallServer(flags.server, "streams")));
+  std::vector<NamedEnd> ends;
   for (const JsonValue& stream : ListAt(list, "streams")) {
-    const std::string name = TextAt(stream, "name");
-    if (!flags.stream.empty() && name != flags.stream) {
-      continue;
-    }
     const auto head = static_cast<std::uint64_t>(std::clamp(NumberAt(stream, "head"), 0.0, 1e18));
-    const Place first{{.name = name},
-                      std::max<std::uint64_t>(flags.from.value_or(flags.tail ? head + 1 : 1), 1)};
-    RETURN_IF_ERROR(CatServedStream(flags, head, places.emplace(name, first).first->second, out));
+    const engine::Digest digest{LeadingNumberOf(TextAt(stream, "digest"), 16)};
+    ends.push_back({TextAt(stream, "name"), {engine::Position{head}, digest}});
   }
-  out.flush();
-  return places.empty() ? absl::NotFoundError("there is no stream " + flags.stream)
-                        : absl::OkStatus();
+  RETURN_IF_ERROR(places.TakeEnds(std::move(ends)));
+  return places.Print([&](StreamPlace& place) { return CatServedPage(flags, place, out); }, out);
 }
 
 absl::Status CatServer(const RecordsFlags& flags, std::ostream& out) {
-  RETURN_IF_ERROR(CheckRange(flags.from.value_or(1), flags.to));
+  ASSIGN_OR_RETURN(CatPlaces places, CatPlaces::Make(flags));
   if (flags.schema) {
     return absl::InvalidArgumentError(kSchemaIsForPrograms);
   }
@@ -217,10 +222,8 @@ absl::Status CatServer(const RecordsFlags& flags, std::ostream& out) {
         "a server masks records by its own setting; leave out --log-masking-sensitive-fields and "
         "HYPERFLEET_LOGGING_MASKING_FIELDS, or name its store");
   }
-  std::map<std::string, Place> places;
-  const auto is_past = [&](const auto& named) { return IsPast(named.second, flags); };
   RETURN_IF_ERROR(CatServedStreams(flags, places, out));
-  while (flags.follow && out.good() && !std::ranges::all_of(places, is_past)) {
+  while (places.WaitsForMore(out)) {
     Pause();
     RETURN_IF_ERROR(CatServedStreams(flags, places, out));
   }
@@ -240,16 +243,13 @@ absl::Status PrintRecords(const RecordsFlags& flags, Format /*format*/, std::ost
 }
 
 absl::Status JournalCat(const CatFlags& flags, std::ostream& out) {
-  RETURN_IF_ERROR(CheckRange(flags.from.value_or(1), flags.to));
+  ASSIGN_OR_RETURN(CatPlaces places, CatPlaces::Make(flags));
   // Taken before the store is opened: what is written in between is looked for once too often.
   std::string mark = WrittenMark(flags.store);
   ASSIGN_OR_RETURN(auto store, OpenStore(flags.store, Stores::kAny));
-  ASSIGN_OR_RETURN(std::vector<Place> places, PlacesOf(store->journal(), flags));
   ASSIGN_OR_RETURN(RowPrinter printer, RowPrinter::Make(flags, store->journal().catalogue()));
-  RETURN_IF_ERROR(CatAll(store->journal(), flags, printer, places, out));
-  if (flags.follow) {
-    RETURN_IF_ERROR(Follow(std::move(store), std::move(mark), flags, printer, places, out));
-  }
+  RETURN_IF_ERROR(CatStoredStreams(store->journal(), printer, places, out));
+  RETURN_IF_ERROR(Follow(std::move(store), std::move(mark), flags, printer, places, out));
   return printer.CheckAllFitted();
 }
 

@@ -58,21 +58,24 @@ absl::Status JournalStreams(const StreamsFlags& flags, Format format, std::ostre
 struct CatFlags {
   StorageFlags store;
   std::string stream = {};  // Empty: all, one after another.
-  // The first position. Empty: the first there is, or, of `tail`, what is written from now on.
-  std::optional<std::uint64_t> from = {};
+  // The first position, or the checkpoint before it. Without either, `cat` begins with the first
+  // record, and `tail` with the next one that is written.
+  std::optional<std::string> from = {};
   std::optional<std::uint64_t> to = {};
   bool follow = false;  // Wait for more, until all streams have passed `to`.
   bool tail = false;    // See `from`.
   MaskFlags mask = {};
   std::optional<std::string> schema = {};    // The .fbs file of a program's records.
   std::vector<std::string> root_types = {};  // Each is TYPE or STREAM=TYPE.
+  std::vector<std::string> include_dirs = {};
 };
 inline constexpr char kSchemaIsForPrograms[] =
     "--schema is for the store of a program that uses the library; the server's records need none";
 // Records as JSON lines, secrets masked. Stops at the first row that cannot be right. With `follow`
 // it looks for more every half second.
-// Fails with kInvalidArgument when `to` lies before `from`, and with kAborted after the last line
-// if the schema did not fit a record.
+// Fails with kInvalidArgument when `to` lies before `from`, and with kOutOfRange when `from` lies
+// beyond the end. Fails with kAborted if the history has changed, and after the last line if the
+// schema did not fit a record.
 absl::Status JournalCat(const CatFlags& flags, std::ostream& out);
 
 struct VerifyFlags {
@@ -95,14 +98,14 @@ absl::Status Backup(const BackupFlags& flags, Format format, std::ostream& out);
 struct ExportFlags {
   StorageFlags store;
   std::string stream;
-  std::string file;  // Made; must not be there.
-  std::uint64_t from = 1;
+  std::string file;                      // Made; must not be there.
+  std::optional<std::string> from = {};  // It is read as CatFlags::from is.
   std::optional<std::uint64_t> to;
 };
 // Writes a stream's records to a file, one JSON object a line, with everything that their
 // checksums are taken over; nothing is masked. The file is there whole and durable, or not at all.
-// Fails with kFailedPrecondition when it is there already, with kDataLoss for a damaged row, with
-// kInvalidArgument when `to` lies before `from`.
+// Fails with kFailedPrecondition when it is there already, with kDataLoss for a damaged row, and
+// as JournalCat does for a wrong range or a changed history.
 absl::Status JournalExport(const ExportFlags& flags, Format format, std::ostream& out);
 
 struct TrimFlags {

@@ -186,6 +186,11 @@ void PrintVerified(const Verifier& verifier, const engine::Catalogue& catalogue,
   out << document << "]}\n";
 }
 
+void AddFromFlag(Command& command, std::optional<std::string>& from) {
+  command.Add("--from", &from, "first position, or go on after the checkpoint POSITION-DIGEST",
+              {.value_name = "POSITION"});
+}
+
 void BindRecords(Command& command, bool is_tail) {
   auto& flags = command.Bind(PrintRecords);
   flags.tail = flags.follow = is_tail;
@@ -193,7 +198,7 @@ void BindRecords(Command& command, bool is_tail) {
   AddServerFlags(command, flags.server).rules.excludes = {"--data-dir", "--database-url-file"};
   AddMaskFlags(command, flags.mask);
   command.Add("--stream", &flags.stream, "this stream only");
-  command.Add("--from", &flags.from, "first position");
+  AddFromFlag(command, flags.from);
   command.Add("--to", &flags.to, "last position");
   command.Add("--follow", &flags.follow, "wait for new records, up to --to if given");
   command.Add("--schema", &flags.schema, "decode a program's records with this FlatBuffers schema",
@@ -201,6 +206,9 @@ void BindRecords(Command& command, bool is_tail) {
   command.Add("--root-type", &flags.root_types,
               "their table, instead of the schema's root_type; repeat it for each stream",
               {.one_at_a_time = true, .value_name = "[STREAM=]TYPE", .needs = "--schema"});
+  command.Add("-I,--include-dir", &flags.include_dirs,
+              "also look for the schema's includes here; repeat it for each folder",
+              {.one_at_a_time = true, .value_name = "DIR", .needs = "--schema"});
 }
 
 void AddJournalExport(Command& journal) {
@@ -211,7 +219,7 @@ void AddJournalExport(Command& journal) {
   AddStorageFlags(exported, flags.store);
   exported.Add("--stream", &flags.stream, "the stream", {.required = true});
   exported.Add("--file", &flags.file, "the file to create", {.required = true});
-  exported.Add("--from", &flags.from, "first position");
+  AddFromFlag(exported, flags.from);
   exported.Add("--to", &flags.to, "last position");
 }
 

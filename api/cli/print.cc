@@ -23,13 +23,6 @@ absl::StatusOr<engine::StreamSpec> FindStream(const engine::Catalogue& catalogue
   return *spec;
 }
 
-absl::Status CheckRange(std::uint64_t from, std::optional<std::uint64_t> to) {
-  if (to.has_value() && *to < from) {
-    return absl::InvalidArgumentError(absl::StrFormat("--to %d lies before --from %d", *to, from));
-  }
-  return absl::OkStatus();
-}
-
 engine::Cursors FromTheStart(const engine::Catalogue& catalogue) {
   engine::Cursors cursors;
   for (const engine::StreamSpec& spec : catalogue) {

@@ -2,8 +2,6 @@
 
 #pragma once
 
-#include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -21,9 +19,6 @@ const std::string& NameOf(const engine::Catalogue& catalogue, engine::StreamId s
 // The stream of this name. Fails with kNotFound.
 absl::StatusOr<engine::StreamSpec> FindStream(const engine::Catalogue& catalogue,
                                               const std::string& name);
-
-// Fails with kInvalidArgument when `--to` lies before `--from`: no record could be meant.
-absl::Status CheckRange(std::uint64_t from, std::optional<std::uint64_t> to);
 
 engine::Cursors FromTheStart(const engine::Catalogue& catalogue);
 

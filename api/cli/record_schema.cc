@@ -280,17 +280,27 @@ class RecordWalk {
 
 }  // namespace
 
-absl::StatusOr<RecordSchema> RecordSchema::Read(const std::string& path) {
+absl::StatusOr<RecordSchema> RecordSchema::Read(const std::string& path,
+                                                const std::vector<std::string>& include_dirs) {
   ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
   if (text.find('\0') != std::string::npos) {
     return absl::InvalidArgumentError(path + " is no text; --schema takes a .fbs file");
   }
   const std::string folder = std::filesystem::path(path).replace_filename(".");
-  std::array<const char*, 2> include_paths = {folder.c_str(), nullptr};
+  std::vector<const char*> include_paths;
+  include_paths.reserve(include_dirs.size() + 2);
+  for (const std::string& dir : include_dirs) {
+    include_paths.push_back(dir.c_str());
+  }
+  include_paths.insert(include_paths.end(), {folder.c_str(), nullptr});
   flatbuffers::Parser parser;
+  // The parser allows some features, such as a struct in a union, only for a known language.
+  parser.opts.lang_to_generate = flatbuffers::IDLOptions::kCpp;
   if (!parser.Parse(text.c_str(), include_paths.data(), path.c_str())) {
-    return absl::InvalidArgumentError("the schema is not valid: " +
-                                      std::string(engine::Trim(parser.error_, " \r\n")));
+    const bool lacks_include = parser.error_.find("include file") != std::string::npos;
+    return absl::InvalidArgumentError(
+        "the schema is not valid: " + std::string(engine::Trim(parser.error_, " \r\n")) +
+        (lacks_include ? "; name its folder with --include-dir" : ""));
   }
   parser.Serialize();
   return RecordSchema(engine::Payload(

@@ -4,6 +4,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <absl/status/statusor.h>
 
@@ -13,9 +14,10 @@ namespace api::cli {
 
 class RecordSchema {
  public:
-  // Parses a .fbs file, whose includes are relative to it. Blocks. Fails as ReadTextFile does, and
-  // with kInvalidArgument and the parser's message.
-  static absl::StatusOr<RecordSchema> Read(const std::string& path);
+  // Parses a .fbs file, whose includes are relative to it or to one of `include_dirs`. Blocks.
+  // Fails as ReadTextFile does, and with kInvalidArgument and the parser's message.
+  static absl::StatusOr<RecordSchema> Read(const std::string& path,
+                                           const std::vector<std::string>& include_dirs);
 
   // Returns the full name of the schema's root_type, or an empty text if it has none.
   std::string root_type() const;

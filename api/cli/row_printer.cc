@@ -20,7 +20,7 @@ absl::StatusOr<RowPrinter> RowPrinter::Make(const CatFlags& flags,
   if (!printer.layout_.is_program) {
     return absl::InvalidArgumentError(kSchemaIsForPrograms);
   }
-  ASSIGN_OR_RETURN(printer.schema_, RecordSchema::Read(*flags.schema));
+  ASSIGN_OR_RETURN(printer.schema_, RecordSchema::Read(*flags.schema, flags.include_dirs));
   RETURN_IF_ERROR(printer.ChooseRootTypes(flags, catalogue));
   return printer;
 }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <limits>
 #include <string>
 #include <utility>
 #include <vector>
@@ -15,6 +14,7 @@
 #include "api/cli/print.h"
 #include "api/cli/progress.h"
 #include "api/cli/storage.h"
+#include "api/cli/stream_place.h"
 #include "api/common/durable_file.h"
 #include "engine/base/bytes.h"
 #include "engine/base/disk.h"
@@ -86,33 +86,30 @@ class ExportFile {
   std::uint64_t size_ = 0;
 };
 
-// Writes all rows of the stream up to `last` that are there; how many.
+// Writes the rows of the range that the stream has, and returns their number.
 absl::StatusOr<std::uint64_t> Export(engine::Journal& journal, const engine::StreamSpec& spec,
-                                     Position first, Position last, const std::string& path) {
+                                     const RecordRange& range, const std::string& path) {
+  ASSIGN_OR_RETURN(const auto tails, journal.Tails(Deadline::Infinite()));
+  const engine::Checkpoint end = EndOfStream(tails, spec.id);
+  RETURN_IF_ERROR(range.CheckBeginsBy(end.position()));
+  StreamPlace place(spec.name, range);
+  RETURN_IF_ERROR(place.TakeEnd(end));
   ASSIGN_OR_RETURN(const std::string target, ResolveLinks(path));
   ExportFile file(target);
   RETURN_IF_ERROR(file.Open());
   std::uint64_t count = 0;
   Progress progress("exporting records:", 0);
-  Position next = std::max(first, Position{1});
-  while (next <= last) {
+  while (place.has_more()) {
     ASSIGN_OR_RETURN(const std::vector<Record> rows,
-                     journal.ReadStream(spec.id, next, kRowsAtOnce, Deadline::Infinite()));
-    if (rows.empty()) {
-      break;
-    }
+                     journal.ReadStream(spec.id, place.next(), kRowsAtOnce, Deadline::Infinite()));
     std::string lines;
-    for (const Record& row : rows) {
-      if (row.position > last) {
-        break;
-      }
-      RETURN_IF_ERROR(CheckRow(row, spec.name));
+    RETURN_IF_ERROR(place.TakePage(rows, [&](const Record& row) {
       lines += ExportLine(row, spec.name);
       ++count;
-    }
+      return CheckRow(row, spec.name);
+    }));
     RETURN_IF_ERROR(file.Append(lines));
     progress.Show(count);
-    next = Next(rows.back().position);
   }
   RETURN_IF_ERROR(file.Finish());
   return count;
@@ -150,13 +147,11 @@ absl::StatusOr<Position> LastOlderThan(engine::Journal& journal, const engine::S
 }  // namespace
 
 absl::Status JournalExport(const ExportFlags& flags, Format format, std::ostream& out) {
-  RETURN_IF_ERROR(CheckRange(flags.from, flags.to));
+  ASSIGN_OR_RETURN(const RecordRange range, RecordRange::Parse(flags.from, flags.to));
   ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store, Stores::kAny));
   ASSIGN_OR_RETURN(const engine::StreamSpec spec,
                    FindStream(store->journal().catalogue(), flags.stream));
-  const Position last{flags.to.value_or(std::numeric_limits<std::uint64_t>::max() - 1)};
-  ASSIGN_OR_RETURN(const std::uint64_t rows,
-                   Export(store->journal(), spec, Position{flags.from}, last, flags.file));
+  ASSIGN_OR_RETURN(const std::uint64_t rows, Export(store->journal(), spec, range, flags.file));
   if (format == Format::kJson) {
     out << absl::StrFormat("{\"stream\":\"%s\",\"exported\":%d}\n", spec.name, rows);
   } else {
@@ -180,7 +175,7 @@ absl::Status JournalTrim(const TrimFlags& flags, Format format, std::ostream& ou
   ASSIGN_OR_RETURN(const Position to, LastOlderThan(journal, spec, age));
   // First what will be gone is somewhere else, whole and durable.
   ASSIGN_OR_RETURN(const std::uint64_t exported,
-                   Export(journal, spec, Position{1}, to, flags.file));
+                   Export(journal, spec, {.last = Raw(to)}, flags.file));
   engine::Compactor compactor(journal, {.retentions = {}});
   engine::CompactionReport report;
   if (exported > 0) {

@@ -44,17 +44,17 @@ TEST_F(CliTest, StreamsShowsHeadsAndDigests) {
 }
 
 TEST_F(CliTest, CatPrintsOneObjectALine) {
-  ASSERT_OK(JournalCat({.store = flags_, .stream = "killswitch", .from = 2, .to = 3}, out_));
+  ASSERT_OK(JournalCat({.store = flags_, .stream = "killswitch", .from = "2", .to = 3}, out_));
   const std::string text = out_.str();
   EXPECT_EQ(std::ranges::count(text, '\n'), 2);
   EXPECT_THAT(text, HasSubstr(R"({"stream":"killswitch","position":2,"tx":2,"at":")"));
   EXPECT_THAT(text, HasSubstr(R"("name":"b")"));
-  EXPECT_THAT(JournalCat({.store = flags_, .stream = "nothing", .from = 1, .to = {}}, out_),
+  EXPECT_THAT(JournalCat({.store = flags_, .stream = "nothing", .from = "1", .to = {}}, out_),
               StatusIs(absl::StatusCode::kNotFound));
 }
 
 TEST_F(CliTest, CatShowsTheAuditAsItWasHashed) {
-  ASSERT_OK(JournalCat({.store = flags_, .stream = "audit", .from = 1, .to = 1}, out_));
+  ASSERT_OK(JournalCat({.store = flags_, .stream = "audit", .from = "1", .to = 1}, out_));
   EXPECT_THAT(out_.str(), HasSubstr(R"("record":{"seq":1,"time":")"));
   EXPECT_THAT(out_.str(), HasSubstr(R"("action":"experiment.kill","target":"a")"));
 }

@@ -31,7 +31,7 @@ TEST_F(FollowTest, PrintsWhatWasThereAndWhatComes) {
   {
     const engine::Thread reader("reader", [&] {
       status = JournalCat(
-          {.store = flags_, .stream = "killswitch", .from = 4, .to = 7, .follow = true}, out_);
+          {.store = flags_, .stream = "killswitch", .from = "4", .to = 7, .follow = true}, out_);
     });
     Commit(flags_.data_dir, {KillOf("e"), KillOf("f"), KillOf("g")});
   }
@@ -46,13 +46,13 @@ TEST_F(FollowTest, TailBeginsBehindTheEnd) {
       {.store = flags_, .stream = "killswitch", .to = 5, .follow = true, .tail = true}, out_));
   EXPECT_EQ(out_.str(), "");
   ASSERT_OK(JournalCat(
-      {.store = flags_, .stream = "killswitch", .from = 5, .to = 5, .follow = true, .tail = true},
+      {.store = flags_, .stream = "killswitch", .from = "5", .to = 5, .follow = true, .tail = true},
       out_));
   EXPECT_THAT(out_.str(), HasSubstr(R"("position":5,)"));
 }
 
 TEST_F(FollowTest, ARangeThatEndsBeforeItBeginsIsWrongUse) {
-  EXPECT_THAT(JournalCat({.store = flags_, .from = 5, .to = 2}, out_),
+  EXPECT_THAT(JournalCat({.store = flags_, .from = "5", .to = 2}, out_),
               StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("--to 2 lies before")));
 }
 

@@ -162,7 +162,7 @@ TEST_F(TrimTest, ADirectoryThatIsInUseOrIsNoneIsRefused) {
 
 TEST_F(TrimTest, ExportWritesAnyPartOfAnyStream) {
   ASSERT_OK(JournalExport(
-      {.store = flags_, .stream = "resources", .file = File("part"), .from = 3, .to = 5},
+      {.store = flags_, .stream = "resources", .file = File("part"), .from = "3", .to = 5},
       Format::kJson, out_));
   EXPECT_EQ(out_.str(), "{\"stream\":\"resources\",\"exported\":3}\n");
   ASSERT_EQ(Lines(File("part")).size(), 3U);
@@ -172,7 +172,7 @@ TEST_F(TrimTest, ExportWritesAnyPartOfAnyStream) {
   EXPECT_TRUE(Lines(File("audit")).empty());
   EXPECT_THAT(
       JournalExport(
-          {.store = flags_, .stream = "resources", .file = File("none"), .from = 5, .to = 2},
+          {.store = flags_, .stream = "resources", .file = File("none"), .from = "5", .to = 2},
           Format::kText, out_),
       StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("before --from 5")));
   EXPECT_FALSE(std::filesystem::exists(File("none")));

@@ -31,6 +31,23 @@ TEST_P(ServedJournalTest, CatPrintsWhatItDoesForTheStore) {
   EXPECT_EQ(a().Get("/api/v1/streams/resources/records?below_floor=1").status, 400);
 }
 
+TEST_P(ServedJournalTest, FromMustLieInTheServersHistory) {
+  Start();
+  Create("Channel", "first");
+  Create("Channel", "second");
+  const auto cat = [&](const std::string& from) {
+    return Halo({"journal", "cat", "--stream", "resources", "--from", from});
+  };
+  const std::string both = cat("1").out;
+  const std::string digest = both.substr(both.find(R"("digest":")") + 10, 16);
+  EXPECT_EQ(cat("1-" + digest).out, both.substr(both.find('\n') + 1));
+  for (const std::string& other : {"0-" + digest, "2-" + digest, "3-" + digest}) {
+    EXPECT_THAT(cat(other).err, HasSubstr("history changed"));
+  }
+  EXPECT_EQ(cat("3").exit.code, 0);
+  EXPECT_THAT(cat("4").err, HasSubstr("beyond the end"));
+}
+
 TEST_P(ServedJournalTest, TailPrintsOnlyNewRecords) {
   Start();
   Create("Channel", "old");

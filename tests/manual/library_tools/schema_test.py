@@ -59,6 +59,22 @@ class SchemaTest(StoreCase):
         self.schema.write_text((EVENTS % "").replace(", Paid = 7", ""))
         self.assertEqual(lines(output(*self.cat))[0]["record"], {"change_type": 7, "change": None})
 
+    def test_a_union_may_have_a_struct_or_a_string(self):
+        self.schema.write_text("struct Point { x: long; } union Place { Point, Name: string }"
+                               "table Event { place: Place; } root_type Event;")
+        events = [{"place_type": "Point", "place": {"x": 7}}, {"place_type": "Name", "place": "a"}]
+        self.order(*map(self.encode, events))
+        self.assertEqual([row["record"] for row in lines(output(*self.cat))[:2]], events)
+
+    def test_includes_may_lie_in_other_folders(self):
+        self.order(self.encode(PAID))
+        common = self.folder / "common"
+        common.mkdir()
+        (self.folder / "parts").rename(common / "parts")
+        self.assert_fails("--include-dir", *self.cat, code=2)
+        rows = lines(output(*self.cat, "-I", self.store.path, "--include-dir", common))
+        self.assertEqual(rows[0]["record"], PAID)
+
     def test_a_record_that_does_not_verify_is_reported_and_the_rest_printed(self):
         self.order(b"text", b"", self.encode(PAID))
         text, empty, paid = lines(self.assert_fails("does not fit 2 of", *self.cat).stdout)[:3]
