@@ -39,6 +39,13 @@ struct Clash {
   std::vector<std::string> rows;  // At most 100 of their keys.
 };
 
+// A table in which another running process has folded the same records to another state, although
+// its StateCodec has the same version. One of the two has another function, or an impure one.
+struct DifferingTable {
+  std::string table;
+  std::string process;  // The other one, as HOST:PID.
+};
+
 struct StoreHealth {
   // Ok if this process can read and write, and otherwise why not. Failing jobs and stopped keys
   // leave it Ok, because another process would have them too.
@@ -49,6 +56,8 @@ struct StoreHealth {
   std::vector<JobHealth> jobs = {};
   std::vector<StoppedKey> stopped_keys = {};  // At most 100 of each table.
   std::vector<Clash> clashes = {};            // At most 100 of each index.
+  // An entry stays until that process stops. It fails no call, and leaves `ready` Ok.
+  std::vector<DifferingTable> differing_tables = {};
 };
 
 }  // namespace engine::inline libhalo

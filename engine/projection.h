@@ -39,6 +39,10 @@ class ProjectionImage {
   // sink does. Bytes of each projection: docs/formats/snapshot.md.
   virtual absl::Status Save(const StatePartSink& sink) const = 0;
 
+  // A snapshot stores this number with the state, and only a projection whose images return the
+  // same number loads it.
+  virtual std::uint32_t SavedVersion(std::uint32_t fold_version) const { return fold_version; }
+
   // Returns a projection that goes on from this state and leaves the original alone, or null if
   // that is not cheap. It gets records that may never commit (Proposal::shares_commit).
   virtual std::unique_ptr<Projection> Fork() const;

@@ -170,7 +170,8 @@ absl::StatusOr<SnapshotHeader> LoadUsableStreams(int fd, const std::vector<Stand
       return absl::FailedPreconditionError("the snapshot is of other streams");
     }
     const bool is_compacted = standing->kind == Standing::Kind::kCompacted;
-    if (GUARD("snapshot.stream-alone", !is_compacted && saved.fold_version == ours->fold_version)) {
+    const std::uint32_t version = ours->image->SavedVersion(ours->fold_version);
+    if (GUARD("snapshot.stream-alone", !is_compacted && saved.fold_version == version)) {
       RETURN_IF_ERROR(Disagreement(*standing));
       continue;
     }
@@ -179,7 +180,7 @@ absl::StatusOr<SnapshotHeader> LoadUsableStreams(int fd, const std::vector<Stand
          {"why", is_compacted ? "the store was compacted past it" : "its projection has changed"}});
     saved = {.cursor = {.stream = stream},
              .at = {},
-             .fold_version = ours->fold_version,
+             .fold_version = version,
              .state_digest = ours->image->StateDigest()};
     left_out.insert(stream);
   }
@@ -422,6 +423,19 @@ absl::Status SnapshotDirectory::Load(const std::string& name, Follower& follower
   }
   ASSIGN_OR_RETURN(const Fd file, OpenFile(name));
   return LoadUsableStreams(file.get(), standings, follower, catalogue).status();
+}
+
+absl::Status SnapshotDirectory::LoadStream(const std::string& name, Projection& projection) const {
+  ASSIGN_OR_RETURN(const Fd file, OpenFile(name));
+  ASSIGN_OR_RETURN(SnapshotReader reader, SnapshotReader::Open(file.get()));
+  for (const SavedStream& saved : reader.header().streams) {
+    const bool is_wanted = saved.cursor.stream == projection.stream() &&
+                           saved.fold_version == projection.fold_version();
+    RETURN_IF_ERROR(reader.ReadStream(saved.cursor.stream, [&](std::string_view part) {
+      return is_wanted ? projection.Load(part) : absl::OkStatus();
+    }));
+  }
+  return reader.Finish();
 }
 
 absl::Status SnapshotDirectory::Remove(const std::string& name) const {

@@ -5,7 +5,7 @@
 // intact, it is of this program's fold versions, the store's journal has the same digest at each
 // of its positions, and what was loaded has the state digest that was saved; in every other case
 // the next older one is tried, and then the rows are read. A stream that was compacted past its
-// position, or has another fold version, is left out and replayed alone.
+// position, or has another ProjectionImage::SavedVersion, is left out and replayed alone.
 // Format: docs/formats/snapshot.md.
 //
 // A snapshot with rows that the store lacks proves that history was lost. It is renamed to
@@ -82,6 +82,9 @@ class SnapshotDirectory {
   // nothing yet, and leaves out the streams of other fold versions. They fail as LoadSnapshot does.
   absl::StatusOr<SnapshotHeader> ReadHeader(const std::string& name) const;
   absl::Status Load(const std::string& name, Follower& follower, const Catalogue& catalogue) const;
+  // Loads only the stream of `projection`, whichever other streams the file has, and nothing if the
+  // file lacks that stream in its fold version. Fails as SnapshotReader and Projection::Load do.
+  absl::Status LoadStream(const std::string& name, Projection& projection) const;
   // Fails with kUnavailable.
   absl::Status Remove(const std::string& name) const;
 

@@ -26,9 +26,9 @@ inline constexpr std::string_view kSnapshotMagic = "HALOSNAP";
 // One stream in a snapshot: where its projection stood, and what it must come to again.
 struct SavedStream {
   StreamCursor cursor;
-  Tx tx = Tx::kBeforeFirst;  // Of the row at the cursor.
-  Timestamp at;              // Likewise.
-  std::uint32_t fold_version = 0;
+  Tx tx = Tx::kBeforeFirst;        // Of the row at the cursor.
+  Timestamp at;                    // Likewise.
+  std::uint32_t fold_version = 0;  // As ProjectionImage::SavedVersion returns it.
   std::uint64_t state_digest = 0;
   friend bool operator==(const SavedStream&, const SavedStream&) = default;
 };

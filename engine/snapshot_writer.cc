@@ -11,7 +11,7 @@ absl::Status WriteSnapshot(const View& view, const SnapshotSink& sink) {
     header.streams.push_back({.cursor = {stream.stream, stream.position, stream.digest},
                               .tx = stream.tx,
                               .at = stream.at,
-                              .fold_version = stream.fold_version,
+                              .fold_version = stream.image->SavedVersion(stream.fold_version),
                               .state_digest = stream.image->StateDigest()});
   }
   SnapshotEncoder encoder;

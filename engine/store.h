@@ -51,13 +51,14 @@ struct StoreOptions {
   Duration compaction_interval = std::chrono::minutes(1);
   // Compaction pauses after downtime or a jump of the clock, unless this is the current time.
   std::optional<Timestamp> confirmed_time = {};
-  // A directory of this process alone, whose snapshots shorten the next Open. Every table then
-  // needs a StateCodec.
+  // A directory of this process alone, whose snapshots shorten the next Open of the same build, and
+  // name the store. Every table then needs a StateCodec, and states that can be compared.
   std::string snapshot_dir = {};
   bool migrate = true;  // Whether Open creates and upgrades the tables in Postgres.
   engine::postgres::Options postgres = {};  // Open sets `url`.
-  // If it is set and the store has another Store::Id, or none, Open fails with kFailedPrecondition.
-  // Later, reads and writes of tables fail with kUnavailable until that store is back.
+  // A process keeps to one Store::Id: this one, or else the first that it sees in its snapshots or
+  // in the store. If the store has another id or none, Open fails with kFailedPrecondition. Later,
+  // calls fail with kUnavailable until that store is back.
   std::string expect_store = {};
   // Whether Open skips the replaced records of StateTables, and verifies a long audit log in the
   // background (docs/internals/checkpoints.md).

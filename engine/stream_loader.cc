@@ -71,11 +71,11 @@ absl::Status StreamLoader::LoadSnapshot(const SnapshotHeader& header,
   for (std::size_t i = 0; i < header.streams.size(); ++i) {
     const SavedStream& saved = header.streams[i];
     FollowedStream& followed = loading_[i].stream;
-    if (!GUARD("snapshot.fold-version",
-               saved.fold_version == followed.projection->fold_version())) {
-      return absl::FailedPreconditionError(absl::StrFormat(
-          "stream %d was saved by projection version %d; this program's is %d",
-          Raw(saved.cursor.stream), saved.fold_version, followed.projection->fold_version()));
+    const std::uint32_t version = followed.image->SavedVersion(followed.projection->fold_version());
+    if (!GUARD("snapshot.fold-version", saved.fold_version == version)) {
+      return absl::FailedPreconditionError(
+          absl::StrFormat("stream %d was saved by projection version %d; this program's is %d",
+                          Raw(saved.cursor.stream), saved.fold_version, version));
     }
     RETURN_IF_ERROR(read(saved.cursor.stream, [&followed](std::string_view part) {
       return followed.projection->Load(part);

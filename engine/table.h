@@ -13,14 +13,17 @@
 
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <type_traits>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -45,6 +48,10 @@ class Stream {
     std::uint16_t version = 1;
     std::function<std::string(const void*)> save = {};
     std::function<absl::StatusOr<State>(std::string_view)> load = {};
+    std::function<bool(const void*, const void*)> equal = {};
+    bool reuse_across_builds = false;
+    // The state may have a hash map, so equal ones may be saved with their bytes in other orders.
+    bool may_reorder = true;
     // Optional. It works as `evolve`, but may move from `before`.
     std::function<absl::StatusOr<State>(void* before, const Record&)> consume = {};
 
@@ -91,13 +98,60 @@ struct [[nodiscard]] Change {
 };
 using Changes = std::vector<Change>;
 
-// How a table's states are saved in snapshots. Only StoreOptions::snapshot_dir needs this.
+// Private to Halo. It tells whether `==` compiles for a type and compares values. The standard's
+// containers declare `==` even if their elements have none, and a pointer compares addresses.
+// `Outer` are the types that contain this one, which ends the search in a recursive type.
+template <class... Outer>
+struct ValueEquality {
+  template <class Type>
+  static constexpr bool Has() {
+    if constexpr ((std::is_same_v<Type, Outer> || ...)) {
+      return true;
+    } else if constexpr (!std::equality_comparable<Type> || std::is_pointer_v<Type> ||
+                         requires { typename Type::element_type; }) {
+      return false;
+    } else if constexpr (requires { typename Type::value_type; }) {
+      return ValueEquality<Type, Outer...>::template AllHave<typename Type::value_type>();
+    } else {
+      return ValueEquality<Type, Outer...>::PartsHave(static_cast<const Type*>(nullptr));
+    }
+  }
+
+  template <class... Parts>
+  static constexpr bool AllHave() {
+    return (Has<std::remove_cv_t<Parts>>() && ...);
+  }
+  template <class First, class Second>
+  static constexpr bool PartsHave(const std::pair<First, Second>* /*whole*/) {
+    return AllHave<First, Second>();
+  }
+  template <class... Parts>
+  static constexpr bool PartsHave(const std::tuple<Parts...>* /*whole*/) {
+    return AllHave<Parts...>();
+  }
+  template <class... Parts>
+  static constexpr bool PartsHave(const std::variant<Parts...>* /*whole*/) {
+    return AllHave<Parts...>();
+  }
+  static constexpr bool PartsHave(const void* /*whole*/) { return true; }
+};
+
+// How a table's states are saved. StoreOptions::snapshot_dir needs this. Running processes also use
+// it to compare their states (StoreHealth::differing_tables). Several of the store's threads may
+// call its functions at once.
 template <class State>
 struct StateCodec {
-  // Raise it whenever the table's function or these two change. Older snapshots are then ignored.
+  // Only processes with the same version compare their states or share snapshots.
   std::uint16_t version = 1;
-  std::function<std::string(const State&)> save = {};  // At most kMaxRecordBytes.
+  std::function<std::string(const State&)> save = {};
   std::function<absl::StatusOr<State>(std::string_view)> load = {};
+  // No snapshot is saved unless each state loads as an equal one. The default is State's `==`, if
+  // it has one.
+  std::function<bool(const State&, const State&)> equal = {};
+  // By default only the build that saved the states loads them, and any other build replays the
+  // table. With this, all builds that set it and have the same `version` load them. You must then
+  // raise `version` whenever the table's function or this codec changes.
+  bool reuse_across_builds = false;
 };
 
 // A stream with a state for each key. State must be a value: it has a default, its copies share
@@ -151,6 +205,17 @@ class Table : public Stream {
       return Share(fold(static_cast<const State*>(before), record));
     };
     definition.version = codec.version;
+    definition.reuse_across_builds = codec.reuse_across_builds;
+    definition.may_reorder =
+        !std::is_trivially_copyable_v<State> && !std::is_same_v<State, std::string>;
+    if constexpr (ValueEquality<>::Has<State>()) {
+      codec.equal = codec.equal ? std::move(codec.equal) : std::equal_to<State>();
+    }
+    if (codec.equal) {
+      definition.equal = [equal = std::move(codec.equal)](const void* one, const void* other) {
+        return equal(*static_cast<const State*>(one), *static_cast<const State*>(other));
+      };
+    }
     if (codec.save && codec.load) {
       definition.save = [save = std::move(codec.save)](const void* state) {
         return save(*static_cast<const State*>(state));

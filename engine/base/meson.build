@@ -7,7 +7,7 @@ base_lib = static_library('base',
   files('bytes.cc', 'check.cc', 'checksum.cc', 'clock.cc', 'disk.cc', 'guard.cc',
         'json/decimal.cc', 'json/text.cc', 'log_format.cc', 'logging.cc', 'mutex.cc', 'owner.cc',
         'random.cc', 'reason.cc', 'sha256.cc', 'thread.cc', 'cures.cc',
-        'detached_thread.cc'),
+        'build_id.cc', 'detached_thread.cc'),
   kwargs: engine_part,
   dependencies: [pch_dep, absl_dep, crypto_dep, threads_dep, xxhash_dep, xxhash_dispatch_dep])
 base_dep = declare_dependency(link_with: base_lib, include_directories: root_inc,

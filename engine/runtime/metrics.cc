@@ -113,7 +113,15 @@ void AddRuntimeMetrics(Runtime& runtime, Samples& metrics) {
   AddLane("main", runtime.main(), runtime.journal().catalogue(), metrics);
   AddLane("audit", runtime.audit(), runtime.journal().catalogue(), metrics);
   AddCommitter(runtime.committer().counters(), metrics);
-  AddHeartbeat(runtime.heartbeat().counters(), metrics);
+  Heartbeat::Counters beats = runtime.heartbeat().counters();
+  if (const StateComparer* comparer = runtime.state_comparer()) {
+    beats.differing += comparer->differences().size();
+    beats.mismatches += comparer->differences_found();
+  }
+  AddHeartbeat(beats, metrics);
+  metrics.Gauge("halo_snapshot_failing",
+                "Whether the last snapshot could not be saved, or their directory cannot be used.",
+                runtime.is_snapshot_failing() ? 1 : 0);
   metrics.Counter("halo_history_changes_total",
                   "Times that a stream's history in the store diverged from the known one.",
                   runtime.history_changes());

@@ -110,6 +110,7 @@ Runtime::Runtime(Engine& engine, Parts parts, const RuntimeSetup& setup)
       look_interval_(setup.options.look_interval),
       checkpoint_options_(setup.options.checkpoints),
       checkpointed_(setup.checkpointed),
+      wants_snapshots_(!setup.options.snapshots.dir.empty()),
       audit_(engine.journal(), std::move(parts.audit), CoalescerOptionsOf(setup), setup.on_rebuilt),
       main_(engine.journal(), std::move(parts.main), CoalescerOptionsOf(setup), setup.on_rebuilt),
       lineage_(setup.lineage, [this] { return history_changes(); }),
@@ -122,6 +123,10 @@ Runtime::Runtime(Engine& engine, Parts parts, const RuntimeSetup& setup)
       snapshots_(std::move(parts.snapshots)) {
   if (snapshots_ != nullptr) {
     snapshots_->Start(engine.journal());
+  }
+  if (!setup.compared.empty()) {
+    state_comparer_ = std::make_unique<StateComparer>(setup.compared, main_.follower(), roster_,
+                                                      engine.key_value());
   }
 }
 

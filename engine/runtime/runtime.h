@@ -16,6 +16,7 @@
 #include "engine/runtime/compaction.h"
 #include "engine/runtime/lane.h"
 #include "engine/runtime/snapshots.h"
+#include "engine/runtime/state_comparer.h"
 #include "engine/runtime/sweeper.h"
 
 namespace engine::inline libhalo {
@@ -58,6 +59,8 @@ struct RuntimeSetup {
   StreamId stamped_stream = StreamId::kInvalid;
   // The streams of `main` whose state follows from the newest row of each key.
   std::vector<StreamId> checkpointed;
+  // The tables of `main` whose states are compared with those of other processes.
+  std::vector<ComparedTable> compared;
   // Optional. The snapshots, if there are any, have been loaded.
   std::function<void(Follower& main, Follower& audit, Snapshots* snapshots)> before_replay;
   // No thread runs yet. An error fails the start.
@@ -97,6 +100,12 @@ class Runtime {
   Heartbeat& heartbeat() { return heartbeat_; }
   TrustedClock& clock() { return clock_; }
   Snapshots* snapshots() { return snapshots_.get(); }  // Null if there are none.
+  // Whether the snapshots' directory cannot be used, or the last one could not be saved.
+  bool is_snapshot_failing() const {
+    return snapshots_ == nullptr ? wants_snapshots_ : snapshots_->is_failing();
+  }
+  // Null if no table is compared.
+  const StateComparer* state_comparer() const { return state_comparer_.get(); }
   // Null before StartMaintenance, and if checkpoints are off.
   const CheckpointMonitor* checkpoints() const { return checkpoint_monitor_.get(); }
   Roster& roster() { return roster_; }
@@ -138,6 +147,7 @@ class Runtime {
   const Duration look_interval_;
   const CheckpointOptions checkpoint_options_;
   const std::vector<StreamId> checkpointed_;
+  const bool wants_snapshots_;
   Mutex later_mutex_;
   std::vector<std::function<void()>> later_ ABSL_GUARDED_BY(later_mutex_);
   Proof proof_;
@@ -149,6 +159,7 @@ class Runtime {
   Ticker background_;
   const std::unique_ptr<WakeUpSubscription> wake_ups_;
   std::unique_ptr<Snapshots> snapshots_;  // It reads from the lanes at its end.
+  std::unique_ptr<StateComparer> state_comparer_;
   std::unique_ptr<Sweeper> sweeper_;
   std::unique_ptr<Compaction> compaction_;
   std::unique_ptr<CheckpointMonitor> checkpoint_monitor_;

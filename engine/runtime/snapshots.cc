@@ -136,7 +136,8 @@ void Snapshots::Start(Journal& journal) {
       const Duration age = SystemClock().SinceBoot() - lane.saved_at;
       const bool is_recent =
           GUARD("snapshots.by-age", age < kIntervalsBetweenSaves * options_.interval);
-      SaveIfGrown(lane, is_recent ? options_.rows : 1);
+      const bool is_first = options_.saves_first_early && lane.saved_rows == 0;
+      SaveIfGrown(lane, is_recent && !is_first ? options_.rows : 1);
     }
   });
   verifier_ =
@@ -158,14 +159,72 @@ absl::Status Snapshots::ReplaceBefore(Tx tx) {
   return directory_.RemoveBefore(lane.name, tx);
 }
 
-absl::Status Snapshots::RemoveBefore(Tx tx) {
-  if (ReplaceBefore(tx).ok()) {
-    return absl::OkStatus();
+absl::Status Snapshots::RemoveBefore(Tx tx, Timestamp at) {
+  absl::Status removed;
+  {
+    const MutexLock lock(saving_);
+    for (Lane& lane : lanes_) {
+      removed.Update(RemoveLostBefore(lane, at));
+    }
   }
-  const MutexLock lock(saving_);
-  Lane& lane = *std::ranges::find(lanes_, "main", &Lane::name);
-  lane.saved_rows = 0;
-  return directory_.RemoveBefore(lane.name, tx);
+  if (!ReplaceBefore(tx).ok()) {
+    const MutexLock lock(saving_);
+    Lane& lane = *std::ranges::find(lanes_, "main", &Lane::name);
+    lane.saved_rows = 0;
+    removed.Update(directory_.RemoveBefore(lane.name, tx));
+  }
+  return removed;
+}
+
+// The transactions of two histories cannot be compared, but their times can.
+absl::Status Snapshots::RemoveLostBefore(Lane& lane, Timestamp at) {
+  if (lane.history_changes != lane.follower->history_changes()) {
+    KeepLostHistory(lane);
+  }
+  if (lane.history_changes != lane.follower->history_changes()) {
+    return absl::UnavailableError("the snapshots could not be compared with the store");
+  }
+  ASSIGN_OR_RETURN(DatedFiles lost, ListLostByTime(lane.name));
+  std::erase_if(lost,
+                [at](const auto& file) { return GUARD("library.purge-lost", file.first >= at); });
+  if (!lost.empty()) {
+    SaveIfGrown(lane, 1);  // Those files may be the only ones that have the store's id.
+  }
+  for (const auto& [time, name] : lost) {
+    RETURN_IF_ERROR(directory_.Remove(name));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Snapshots::DatedFiles> Snapshots::ListLostByTime(const std::string& lane) const {
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, directory_.ListLost(lane));
+  DatedFiles files;
+  for (const std::string& name : names) {
+    const absl::StatusOr<SnapshotHeader> header = directory_.ReadHeader(name);
+    files.emplace_back(header.ok() ? NewestTimeIn(*header) : Timestamp{INT64_MIN}, name);
+  }
+  std::ranges::sort(files);
+  return files;
+}
+
+std::string Snapshots::FindStoreId(const LineageFormat& format) const {
+  std::vector<std::string> names;  // The best one comes last.
+  for (const auto& [time, name] : ListLostByTime("main").value_or(DatedFiles())) {
+    names.push_back(name);
+  }
+  for (const Tx tx : directory_.List("main").value_or(std::vector<Tx>())) {
+    names.push_back(SnapshotDirectory::NameOf("main", tx));
+  }
+  for (; !names.empty(); names.pop_back()) {
+    const std::unique_ptr<Projection> lineage = MakeLineageProjection(format);
+    if (directory_.LoadStream(names.back(), *lineage).ok()) {
+      const auto image = std::static_pointer_cast<const Lineage>(lineage->Publish());
+      if (!image->branches.empty()) {
+        return image->newest().store_id;
+      }
+    }
+  }
+  return "";
 }
 
 // A save would remove such snapshots, and the next start would report their loss again.
@@ -193,7 +252,10 @@ bool Snapshots::SaveIfGrown(Lane& lane, std::uint64_t rows) {
     return false;
   }
   const Duration start = SystemClock().SinceBoot();
-  if (const absl::Status saved = directory_.Save(lane.name, *view); !saved.ok()) {
+  const absl::Status saved = directory_.Save(lane.name, *view);
+  lane.is_failing = !saved.ok();
+  failing_lanes_ = std::ranges::count(lanes_, true, &Lane::is_failing);
+  if (!saved.ok()) {
     Log(Severity::kWarning, "a snapshot could not be saved",
         {{"lane", lane.name}, {"why", saved.ToString()}});
     return false;

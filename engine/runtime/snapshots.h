@@ -5,6 +5,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <set>
@@ -13,6 +14,7 @@
 
 #include "engine/follower.h"
 #include "engine/history_verifier.h"
+#include "engine/lineage.h"
 #include "engine/runtime/ticker.h"
 #include "engine/snapshot.h"
 
@@ -27,6 +29,8 @@ struct SnapshotOptions {
   // often. After 20 such intervals one row is enough.
   std::uint64_t rows = 20'000;
   Duration interval = std::chrono::seconds(30);
+  // One row is also enough while a lane has no snapshot.
+  bool saves_first_early = false;
   // Between two pages of the rows that a start left out, which are read and checked afterwards.
   Duration verify_interval = std::chrono::milliseconds(50);
 };
@@ -52,6 +56,9 @@ class Snapshots {
   // A file that cannot be read is logged and never removed.
   std::vector<ViewPtr> LoadLost(const std::string& lane, const std::function<Projections()>& make,
                                 const std::vector<StreamId>& checked, const Catalogue& catalogue);
+  // Returns the store's id in the main lane's newest snapshot that has one, even if Restore could
+  // not use that snapshot. Those of lost histories count only if there is no other.
+  std::string FindStoreId(const LineageFormat& format) const;
   // Logs a failure.
   void SaveDropped(const std::string& lane, const View& view) const;
   // Saves the lanes, and then removes the files of lost histories. Those stay if the main lane
@@ -65,8 +72,13 @@ class Snapshots {
   // Leaves the main lane only snapshots from `tx` on, and saves one if it has none. Any thread may
   // call it after Start. Blocks. Fails with kUnavailable.
   absl::Status ReplaceBefore(Tx tx);
-  // Works as ReplaceBefore, but removes the older snapshots even if it cannot save a new one.
-  absl::Status RemoveBefore(Tx tx);
+  // Works as ReplaceBefore, but removes the older snapshots even if it cannot save a new one. It
+  // also removes the files of lost histories that end before `at`, so it is only for a process that
+  // does not recover from them.
+  absl::Status RemoveBefore(Tx tx, Timestamp at = {INT64_MAX});
+
+  // Whether the last attempt to save a lane has failed. Any thread may call it; it never blocks.
+  bool is_failing() const { return failing_lanes_ > 0; }
 
  private:
   struct Lane {
@@ -80,11 +92,17 @@ class Snapshots {
     std::string restored = {};                      // The name of the snapshot that the start used.
     Cursors unverified;  // What the snapshot said; empty: nothing was left out.
     std::unique_ptr<HistoryVerifier> verifier;
+    bool is_failing = false;
   };
 
   Snapshots(SnapshotDirectory directory, const SnapshotOptions& options, bool is_loss_known);
 
   void KeepLostHistory(Lane& lane);
+  // Returns the lane's files of lost histories by the time of their last write, oldest first. One
+  // that cannot be read counts as older than any other.
+  using DatedFiles = std::vector<std::pair<Timestamp, std::string>>;
+  absl::StatusOr<DatedFiles> ListLostByTime(const std::string& lane) const;
+  absl::Status RemoveLostBefore(Lane& lane, Timestamp at);
   bool LeftOutAny(const Lane& lane, const std::vector<StreamId>& streams) const;
   // Returns whether it has saved the lane.
   bool SaveIfGrown(Lane& lane, std::uint64_t rows);
@@ -95,6 +113,7 @@ class Snapshots {
   std::vector<Lane> lanes_;
   std::set<std::string> unreadable_;
   Mutex saving_;  // Whoever saves or renames snapshots holds it.
+  std::atomic<std::ptrdiff_t> failing_lanes_ = 0;
   std::unique_ptr<Ticker> saver_;
   std::unique_ptr<Ticker> verifier_;
   const bool is_loss_known_;  // The store reported a lost history when it was opened.

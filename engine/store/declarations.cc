@@ -52,6 +52,11 @@ const char* FaultOf(const Stream::Definition& stream, const std::vector<Stream>&
   if (spec.keyed && !options.snapshot_dir.empty() && !stream.save) {
     return "snapshot_dir is set, so it needs a StateCodec with save and load";
   }
+  if (spec.keyed && !options.snapshot_dir.empty() && !stream.equal) {
+    return "snapshot_dir is set, so its states must be comparable; add "
+           "`bool operator==(const State&) const = default;` to their type, or set `.equal` in its "
+           "StateCodec";
+  }
   return stream.source == nullptr ? nullptr : FaultOfSource(stream, declared);
 }
 

@@ -191,6 +191,9 @@ StoreHealth Store::Health() const {
       AddClashes(image.table->indexes[i], image.indexes[i], health.clashes);
     }
   }
+  if (const StateComparer* comparer = runtime().state_comparer()) {
+    health.differing_tables = comparer->differences();
+  }
   return health;
 }
 

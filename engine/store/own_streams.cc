@@ -79,7 +79,8 @@ const StateTable<Checkpoint>& CheckpointTable() {
   static const auto* const table = new StateTable<Checkpoint>(
       kFirstOwnStream + 1, "halo-checkpoints",
       [](const Record& record) { return Checkpoint::Parse(record.payload.view()); },
-      std::chrono::hours(1), {.save = &Checkpoint::ToString, .load = &Checkpoint::Parse});
+      std::chrono::hours(1),
+      {.save = &Checkpoint::ToString, .load = &Checkpoint::Parse, .reuse_across_builds = true});
   return *table;
 }
 

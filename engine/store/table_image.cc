@@ -1,6 +1,10 @@
 #include "engine/store/table_image.h"
 
+#include <absl/strings/str_format.h>
+
 #include "engine/base/bytes.h"
+#include "engine/base/checksum.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "engine/store/user_code.h"
 
@@ -15,23 +19,52 @@ std::string HeadingMark() {
   return std::string(kSavedRowHeadBytes, '\xFF');
 }
 
+std::string PieceMark() {
+  return std::string(kSavedRowHeadBytes, '\xFE');
+}
+
+absl::Status SaveInPieces(std::string_view row, const StatePartSink& sink) {
+  for (std::size_t done = 0; done < row.size(); done += kMaxRecordBytes) {
+    RETURN_IF_ERROR(sink(PieceMark().append(row.substr(done, kMaxRecordBytes))));
+  }
+  return sink(PieceMark());
+}
+
+// The error names the record, because a key may be personal data.
+absl::StatusOr<std::string> SaveState(const Stream& table, const TableRow& row) {
+  const Stream::Definition& codec = table.definition();
+  std::string bytes;
+  const absl::Status saved = RunUserCode(AllowedCalls::kNone, [&]() -> absl::Status {
+    bytes = codec.save(row.state.get());
+    ASSIGN_OR_RETURN(const Stream::Definition::State loaded, codec.load(bytes));
+    return GUARD("library.saved-state", codec.equal(row.state.get(), loaded.get()))
+               ? absl::OkStatus()
+               : absl::InternalError("it loads as another state; mend the StateCodec");
+  });
+  if (!saved.ok()) {
+    return absl::InvalidArgumentError(absl::StrFormat(
+        "the state after record %d in %s: %s", Raw(row.position), table.name(), MessageOf(saved)));
+  }
+  return bytes;
+}
+
 absl::Status SaveRows(const Stream& table, const TableTree::Snapshots& rows,
                       const StatePartSink& sink) {
-  return RunUserCode(AllowedCalls::kNone, [&] {
-    for (const TableRowPtr& row : rows) {
-      const std::string state = table.definition().save(row->state.get());
-      if (state.size() > kMaxRecordBytes) {
-        return absl::InvalidArgumentError("a saved state of " + table.name() + " exceeds 1 MiB");
-      }
-      std::string part;
-      AppendU64(Raw(row->position), part);
-      AppendU64(Raw(row->digest), part);
-      AppendU64(row->records, part);
-      AppendU64(row->key.size(), part);
-      RETURN_IF_ERROR(sink(part.append(row->key).append(state)));
-    }
-    return absl::OkStatus();
-  });
+  for (const TableRowPtr& row : rows) {
+    ASSIGN_OR_RETURN(const std::string state, SaveState(table, *row));
+    std::string part;
+    AppendU64(Raw(row->position), part);
+    AppendU64(Raw(row->digest), part);
+    AppendU64(row->records, part);
+    AppendU64(row->key.size(), part);
+    part.append(row->key).append(state);
+    RETURN_IF_ERROR(part.size() <= kMaxRecordBytes ? sink(part) : SaveInPieces(part, sink));
+  }
+  return absl::OkStatus();
+}
+
+bool BelongsToOneBuild(const Stream& table) {
+  return table.definition().spec.keyed && !table.definition().reuse_across_builds;
 }
 
 }  // namespace
@@ -52,6 +85,18 @@ absl::Status TableImage::Save(const StatePartSink& sink) const {
   return absl::OkStatus();
 }
 
+// The highest bit sets such a version apart from every fold version.
+std::uint32_t TableImage::SavedVersion(std::uint32_t fold_version) const {
+  if (GUARD("library.own-build", !BelongsToOneBuild(table->stream) &&
+                                     std::ranges::none_of(table->derived, BelongsToOneBuild))) {
+    return fold_version;
+  }
+  std::string both;
+  AppendU64(build, both);
+  AppendU32(fold_version, both);
+  return static_cast<std::uint32_t>(Checksum64(both)) | 1U << 31;
+}
+
 std::string HeadingOf(const Stream& derived) {
   std::string heading = HeadingMark();
   AppendU32(derived.definition().version, heading);
@@ -60,6 +105,11 @@ std::string HeadingOf(const Stream& derived) {
 
 bool IsHeading(std::string_view part) {
   return part.starts_with('\xFF') && part.starts_with(HeadingMark());
+}
+
+std::optional<std::string_view> PieceIn(std::string_view part) {
+  const bool is_piece = part.starts_with('\xFE') && part.starts_with(PieceMark());
+  return is_piece ? std::optional(part.substr(kSavedRowHeadBytes)) : std::nullopt;
 }
 
 absl::StatusOr<TableRow> LoadRow(const Stream& table, std::string_view part) {

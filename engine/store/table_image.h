@@ -18,8 +18,11 @@ struct TableImage final : ProjectionImage {
   // REQUIRES: MakeTableProjection made the stream's projection.
   static const TableImage& In(const View& view, const Stream& stream);
 
-  explicit TableImage(TableSpecPtr of)
-      : table(std::move(of)), indexes(table->indexes.size()), derived(table->derived.size()) {}
+  TableImage(TableSpecPtr of, std::uint64_t of_build)
+      : table(std::move(of)),
+        build(of_build),
+        indexes(table->indexes.size()),
+        derived(table->derived.size()) {}
 
   const TableRow* Find(std::string_view key) const { return FindRowIn(rows, key); }
   // Fails as the first stopped row. Its record could have given it any key in any index.
@@ -29,9 +32,11 @@ struct TableImage final : ProjectionImage {
   // It leaves indexes and derived tables out, because processes may declare different ones.
   std::uint64_t StateDigest() const override { return digest; }
   absl::Status Save(const StatePartSink& sink) const override;
+  std::uint32_t SavedVersion(std::uint32_t fold_version) const override;
   std::unique_ptr<Projection> Fork() const override;
 
   TableSpecPtr table;
+  std::uint64_t build;  // The states in its snapshots belong to this build.
   TableTree::Snapshots rows;
   TableTree::Snapshots stopped;  // The rows that have a fault.
   std::vector<IndexImage> indexes;
@@ -39,15 +44,18 @@ struct TableImage final : ProjectionImage {
   Position last = Position::kBeforeFirst;
   // Why the whole table has stopped. One row may have lost its state or its index keys then.
   absl::Status failure;
-  bool is_from_snapshot = false;
   Tx purged = Tx::kBeforeFirst;  // Older snapshots have what a purge has removed.
-  std::uint64_t digest = 0;      // The sum of the rows' digests.
-  std::uint64_t rebuilds = 0;    // Two images with the same number are of one history.
+  Timestamp purged_at;
+  std::uint64_t digest = 0;    // The sum of the rows' digests.
+  std::uint64_t rebuilds = 0;  // Two images with the same number are of one history.
 };
 
 // Save writes the stream's rows, and then a heading and the rows of each derived table.
 std::string HeadingOf(const Stream& derived);
 bool IsHeading(std::string_view part);
+// Save cuts a long row into pieces, and ends them with an empty one. Returns the bytes of a piece,
+// or nothing for any other part.
+std::optional<std::string_view> PieceIn(std::string_view part);
 // Fails with kDataLoss.
 absl::StatusOr<TableRow> LoadRow(const Stream& table, std::string_view part);
 

@@ -56,6 +56,15 @@ class TableProjection final : public Projection {
   }
 
   absl::Status Load(std::string_view part) override {
+    std::string long_row;
+    if (const std::optional<std::string_view> piece = PieceIn(part)) {
+      pieces_ += *piece;
+      if (!piece->empty()) {
+        return absl::OkStatus();
+      }
+      long_row.swap(pieces_);
+      part = long_row;
+    }
     if (IsHeading(part)) {
       loaded_headings_.emplace(part);
       loading_ = std::ranges::find(table().derived, part, HeadingOf) - table().derived.begin();
@@ -67,7 +76,6 @@ class TableProjection final : public Projection {
     ASSIGN_OR_RETURN(TableRow row,
                      LoadRow(loading_ ? table().derived[*loading_] : table().stream, part));
     image_.last = std::max(image_.last, row.position);
-    image_.is_from_snapshot = true;
     if (loading_) {
       derived_[*loading_].Put(std::make_shared<const TableRow>(std::move(row)));
     } else {
@@ -89,9 +97,10 @@ class TableProjection final : public Projection {
   }
 
   void Reset() override {
-    const std::uint64_t rebuilds = image_.rebuilds + 1;
-    image_ = TableImage(image_.table);
-    image_.rebuilds = rebuilds;
+    TableImage empty(image_.table, image_.build);
+    empty.rebuilds = image_.rebuilds + 1;
+    image_ = std::move(empty);
+    pieces_.clear();
     loaded_headings_.clear();
     loading_.reset();
     TakeTreesOfImage();
@@ -141,6 +150,7 @@ class TableProjection final : public Projection {
     RETURN_IF_ERROR(CheckKind(record));
     if (IsPadding(record) && record.key.starts_with(kPurgeKey)) {
       image_.purged = record.tx;
+      image_.purged_at = record.at;
     }
     absl::Status fault;
     if (definition().spec.keyed) {
@@ -227,6 +237,7 @@ class TableProjection final : public Projection {
   Position published_ = Position::kBeforeFirst;  // No image has a row that lies after this.
   std::set<std::string> loaded_headings_;
   std::optional<std::size_t> loading_;  // The derived table whose rows Load gets.
+  std::string pieces_;                  // Load has got this much of a long row.
 };
 
 }  // namespace
@@ -235,8 +246,8 @@ std::unique_ptr<Projection> TableImage::Fork() const {
   return std::make_unique<TableProjection>(*this);
 }
 
-std::unique_ptr<Projection> MakeTableProjection(TableSpecPtr table) {
-  return std::make_unique<TableProjection>(TableImage(std::move(table)));
+std::unique_ptr<Projection> MakeTableProjection(TableSpecPtr table, std::uint64_t build) {
+  return std::make_unique<TableProjection>(TableImage(std::move(table), build));
 }
 
 }  // namespace engine::inline libhalo

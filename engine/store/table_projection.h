@@ -6,6 +6,7 @@
 
 namespace engine::inline libhalo {
 
-std::unique_ptr<Projection> MakeTableProjection(TableSpecPtr table);
+// Only a projection that loads or saves snapshots needs `build`, which is BuildId().
+std::unique_ptr<Projection> MakeTableProjection(TableSpecPtr table, std::uint64_t build = 0);
 
 }  // namespace engine::inline libhalo

@@ -1,7 +1,11 @@
 #include "engine/store/table_row.h"
 
+#include <array>
+
 #include <absl/strings/str_format.h>
 
+#include "engine/base/bytes.h"
+#include "engine/base/checksum.h"
 #include "engine/base/status_message.h"
 #include "engine/store/user_code.h"
 
@@ -47,6 +51,21 @@ absl::Status FoldInto(TableRow& row, const Stream::Definition& definition, const
   });
 }
 
+// Returns how often each byte occurs, which does not depend on their order.
+std::string CountsOfBytes(std::string_view bytes) {
+  std::array<std::uint32_t, 256> counts = {};
+  for (const char byte : bytes) {
+    ++counts[static_cast<unsigned char>(byte)];
+  }
+  std::string text;
+  for (std::size_t byte = 0; byte < counts.size(); ++byte) {
+    if (counts[byte] > 0) {
+      AppendU64(byte << 32 | counts[byte], text);
+    }
+  }
+  return text;
+}
+
 }  // namespace
 
 absl::Status RefusalOf(const Stream& stream, const Record& record, const absl::Status& why) {
@@ -82,6 +101,24 @@ absl::Status SetIndexKeys(const TableSpec& table, const TableRow& row) {
     }
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<std::uint64_t> HashState(const Stream& table, const TableRow& row) {
+  const Stream::Definition& codec = table.definition();
+  // With the record's digest in it, nobody can guess a state from its hash after a purge.
+  const auto hash = [&](const std::string& saved) {
+    return Checksum64(ToHex(Raw(row.digest)) + (codec.may_reorder ? CountsOfBytes(saved) : saved));
+  };
+  std::uint64_t result = 0;
+  RETURN_IF_ERROR(RunUserCode(AllowedCalls::kNone, [&]() -> absl::Status {
+    const std::string saved = codec.save(row.state.get());
+    ASSIGN_OR_RETURN(const Stream::Definition::State loaded, codec.load(saved));
+    result = hash(saved);
+    return result == hash(codec.save(loaded.get()))
+               ? absl::OkStatus()
+               : absl::FailedPreconditionError("its codec saves a loaded state in other bytes");
+  }));
+  return result;
 }
 
 absl::StatusOr<std::vector<std::string>> DerivedKeysOf(const Stream& derived, const Record& event) {

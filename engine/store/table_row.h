@@ -74,6 +74,10 @@ absl::StatusOr<TableRowPtr> EvolveRow(const TableSpec& table, const TableRow* be
 // the row. Fails only for lack of memory.
 absl::Status SetIndexKeys(const TableSpec& table, const TableRow& row);
 
+// Returns a hash of the row's saved state that is the same in every process with an equal state.
+// Fails if the codec turns out to save equal states in other bytes, beyond their order.
+absl::StatusOr<std::uint64_t> HashState(const Stream& table, const TableRow& row);
+
 absl::StatusOr<std::vector<std::string>> DerivedKeysOf(const Stream& derived, const Record& event);
 absl::StatusOr<TableRowPtr> EvolveDerivedRow(const Stream& derived, const std::string& key,
                                              const TableRow* before, const Record& event,

@@ -59,7 +59,7 @@ const StateTable<UniqueIndexes>& UniqueIndexTable() {
   static const auto* const table = new StateTable<UniqueIndexes>(
       kFirstOwnStream + 3, "halo-unique-indexes",
       [](const Record& record) { return ParseIndexes(record.payload.view()); }, Duration::zero(),
-      {.save = TextOfIndexes, .load = ParseIndexes});
+      {.save = TextOfIndexes, .load = ParseIndexes, .reuse_across_builds = true});
   return *table;
 }
 

@@ -1,3 +1,4 @@
+#include "engine/runtime/own_store.h"
 #include "engine/store/own_streams.h"
 #include "tests/engine/store/fixture.h"
 
@@ -15,6 +16,17 @@ class LibraryLineageTest : public LibraryTest {
                            std::back_inserter(starts),
                            [](const Branch& branch) { return Raw(branch.tx); });
     return starts;
+  }
+
+  void ExpectRefusal(const std::string& why) const {
+    const auto is_refused = [&] {
+      return testing::Value(store->Health().ready,
+                            StatusIs(StatusCode::kUnavailable, HasSubstr(why)));
+    };
+    ASSERT_TRUE(support::WaitFor(is_refused, Deadline::After(std::chrono::seconds(15))));
+    const Duration timeout = std::chrono::milliseconds(100);
+    EXPECT_FALSE(store->Read(kAccounts, "a", Freshness::kLatest, timeout).ok());
+    EXPECT_FALSE(store->Write(Deposit, {.timeout = timeout}).ok());
   }
 };
 
@@ -44,6 +56,7 @@ TEST_F(LibraryLineageTest, BeginsABranchAfterALossWithinOneIncarnation) {
 }
 
 TEST_F(LibraryLineageTest, OpensOnlyTheExpectedStore) {
+  support::ExpectErrorLogs();
   Book("a", {1});
   const std::string id = store->Id().value();
   EXPECT_OK(Store::Open(url, {kAccounts}, {.expect_store = id}));
@@ -51,10 +64,47 @@ TEST_F(LibraryLineageTest, OpensOnlyTheExpectedStore) {
               StatusIs(StatusCode::kFailedPrecondition, HasSubstr("no id")));
 }
 
+TEST_F(LibraryLineageTest, RefusesAnEmptiedAndThenAnotherStoreUntilItsOwnIsBack) {
+  ASSERT_OK(Commit(*store, {kAccounts.Append("a", "100")}, {.audit = {{"ada", "deposit"}}}));
+  const std::string id = store->Id().value();
+  Sql("create table backup as select * from halo_journal");
+  RestoreTo(0);
+  ExpectRefusal("the store has no id, but this process belongs to store " + id);
+
+  const auto fresh = OpenPeer();
+  ASSERT_OK(Commit(*fresh, {kAccounts.Append("a", "5")}, {.audit = {{"bob", "deposit"}}}));
+  ExpectRefusal("the store has the id " + fresh->Id().value());
+  EXPECT_EQ(fresh->Read(kAccounts, "a").value(), 5);
+  EXPECT_FALSE(store->runtime().audit().Last()->refusal.ok());
+
+  RestoreTo(0);
+  Sql("insert into halo_journal select * from backup");
+  Book("a", {1});
+  EXPECT_EQ(store->Read(kAccounts, "a").value(), 101);
+  EXPECT_EQ(store->Subscribe(Store::AuditLog()).Next().value().size(), 1U);
+}
+
+TEST_F(LibraryLineageTest, RefusesAStoreThatIsDetachedUnderIt) {
+  support::ExpectErrorLogs();
+  Book("a", {1});
+  const ViewPtr view = store->runtime().main().Last();
+  Branch detached = Lineage::In(*view, kOwnLineageStream).newest();
+  detached.store_id = "01234567-89ab-7def-8123-456789abcdef";
+  detached.is_detached = true;
+  support::AppendOne(engine->journal(), kOwnLineageStream, "", FormatBranch(detached));
+  ExpectRefusal("the store has the id " + detached.store_id);
+}
+
+TEST_F(LibraryLineageTest, TakesTheFirstIdOfAStoreThatWasEmpty) {
+  RestoreTo(0);
+  ASSERT_OK(Commit(*OpenPeer(), {kAccounts.Append("a", "3")}));
+  Book("a", {4});
+  EXPECT_EQ(store->Read(kAccounts, "a").value(), 7);
+}
+
 TEST_F(LibraryLineageTest, StopsLeadingInAnotherStore) {
   Book("a", {1});
-  const StoreOptions pinned{.lease_ttl = options.lease_ttl, .expect_store = store->Id().value()};
-  const auto peer = Store::Open(url, {kAccounts}, pinned).value();
+  const auto peer = OpenPeer();
   const auto job = peer->RunAsLeader("job", [](Term& term) {
     term.WaitUntilEnded(Deadline::Infinite());
     return absl::OkStatus();

@@ -214,11 +214,11 @@ TEST_F(LibraryOpenTest, AdoptsEventsOfTheAdvancedApiUnlessTheyWereCompacted) {
 }
 
 TEST_F(LibraryOpenTest, StartsFromASnapshotOfTheSameVersion) {
-  static thread_local int folds = 0;  // The store folds again in the background.
+  std::atomic<int> folds = 0;
   // Returns how many events the start has folded.
   const auto run = [&](std::uint16_t version, int events) {
     const EventTable<int> accounts(
-        1, "accounts", [](int sum, const Record& event) { return ++folds, AddNumber(sum, event); },
+        1, "accounts", [&](int sum, const Record& event) { return ++folds, AddNumber(sum, event); },
         {.version = version,
          .save = [](int sum) { return std::to_string(sum); },
          .load = [](std::string_view text) { return std::stoi(std::string(text)); }});

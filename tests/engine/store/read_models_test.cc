@@ -270,42 +270,5 @@ TEST_F(ReadModelTest, WrongDeclarationsAndUsesAreRefused) {
   }
 }
 
-TEST_F(ReadModelTest, AddingOrChangingADerivedTableNeedsOnlyARestart) {
-  const auto cache = support::PrivateDirectory::Make().value();
-  const auto sum_of = [&](int factor, std::uint16_t version) {
-    const DerivedTable<int> table(
-        kNotes, "sums", ParityOfEvent,
-        [factor](int sum, const Record& event) { return sum + factor * NumberIn(event); },
-        CodecOfNumbers(version));
-    const auto opened = Store::Open(url, {kNotes, table}, {.snapshot_dir = cache->path()}).value();
-    EXPECT_OK(Commit(*opened, {kNotes.Append("1")}));
-    return opened->Read(table, "odd").value();
-  };
-  const auto run_without = [&] {
-    const auto opened = Store::Open(url, {kNotes}, {.snapshot_dir = cache->path()}).value();
-    EXPECT_OK(Commit(*opened, {kNotes.Append("1")}));
-  };
-  run_without();
-  EXPECT_EQ(sum_of(1, 1), 2);
-  EXPECT_EQ(sum_of(10, 1), 12) << "the same version takes the snapshot";
-  EXPECT_EQ(sum_of(10, 2), 40);
-  run_without();
-  EXPECT_EQ(sum_of(10, 2), 60);
-}
-
-TEST_F(ReadModelTest, AStaleSnapshotOfADerivedTableIsFoundAndReplaced) {
-  support::ExpectErrorLogs();
-  const auto cache = support::PrivateDirectory::Make().value();
-  const DerivedTable<int> before(kNotes, "sums", ParityOfEvent, AddNumber, CodecOfNumbers());
-  const DerivedTable<int> after(
-      kNotes, "sums", [](const Record&) { return "all"; }, AddNumber, CodecOfNumbers());
-  const StoreOptions cached = {.snapshot_dir = cache->path()};
-  ASSERT_OK(Commit(*Store::Open(url, {kNotes, before}, cached).value(), {kNotes.Append("5")}));
-  store = Store::Open(url, {kNotes, after}, cached).value();
-  EXPECT_TRUE(
-      support::WaitFor([&] { return store->Read(after, "all").value() == 5; }, support::Soon()));
-  store.reset();
-}
-
 }  // namespace
 }  // namespace engine::inline libhalo

@@ -11,7 +11,7 @@ import unittest
 from manual.reader import ROOT, Reader, Step, page, steps
 from stores import PROGRAMS, Database, Directory, StoreCase, lines, output
 
-OWN_STREAMS = ["halo-audit", "halo-checkpoints", "halo-lineage"]
+OWN_STREAMS = ["halo-audit", "halo-checkpoints", "halo-lineage", "halo-unique-indexes"]
 
 
 def stream_names(store):

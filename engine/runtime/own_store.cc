@@ -1,0 +1,70 @@
+#include "engine/runtime/own_store.h"
+
+#include <absl/strings/str_format.h>
+
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+
+namespace engine::inline libhalo {
+
+OwnStore::OwnStore(const LineageFormat& lineage, std::string expected_id)
+    : lineage_(lineage), is_expected_(!expected_id.empty()), id_(std::move(expected_id)) {}
+
+void OwnStore::LearnFromSnapshots(const View& loaded, const Snapshots& snapshots) {
+  const MutexLock lock(mutex_);
+  has_snapshots_ = true;
+  if (id_.empty()) {
+    id_ = Lineage::In(loaded, lineage_.stream).newest().store_id;
+  }
+  if (GUARD_AGAINST("library.id-in-snapshots", id_.empty())) {
+    id_ = snapshots.FindStoreId(lineage_);
+  }
+}
+
+void OwnStore::Attach(Follower& main, Follower& audit) {
+  audit.SetStoreCheck(std::bind_front(&OwnStore::CheckAudit, shared_from_this()));
+  main.SetStoreCheck(std::bind_front(&OwnStore::CheckMain, shared_from_this(), std::ref(audit)));
+}
+
+absl::Status OwnStore::CheckMain(Follower& audit, const View& view) {
+  absl::Status refusal;
+  {
+    const MutexLock lock(mutex_);
+    refusal = Judge(view);
+    if (std::exchange(refusal_, refusal) == refusal) {
+      return refusal;
+    }
+  }
+  if (!refusal.ok() && view.Find(lineage_.stream)->health.ok()) {
+    Log(Severity::kError, "refused the store", {{"why", MessageOf(refusal)}});
+  }
+  audit.CheckStoreAgain();
+  return refusal;
+}
+
+absl::Status OwnStore::CheckAudit(const View& /*view*/) const {
+  const MutexLock lock(mutex_);
+  return refusal_;
+}
+
+absl::Status OwnStore::Judge(const View& view) {
+  RETURN_IF_ERROR(view.Find(lineage_.stream)->health);
+  const std::string& id = Lineage::In(view, lineage_.stream).newest().store_id;
+  if (id_.empty()) {
+    id_ = id;
+  }
+  if (GUARD("library.expect-store", id == id_)) {
+    return absl::OkStatus();
+  }
+  const char* step = is_expected_     ? "change expect_store and "
+                     : has_snapshots_ ? "close the store, empty its snapshot_dir and "
+                                      : "";
+  return absl::UnavailableError(absl::StrFormat(
+      "the store has %s, but this process belongs to store %s; bring that store back, or, to use "
+      "this one, %sopen the store again",
+      id.empty() ? "no id" : "the id " + id, id_, step));
+}
+
+}  // namespace engine::inline libhalo
