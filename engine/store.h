@@ -6,7 +6,7 @@
 // rebuilt, they try again until their timeout. Unless a call says otherwise, it fails with
 //   kUnavailable, kDeadlineExceeded  the timeout has passed; nothing was written
 //   kCancelled                       the store has been stopped; nothing was written
-//   kResourceExhausted               too many calls wait; nothing was written
+//   kResourceExhausted               too many calls wait, or memory ran out; nothing was written
 //   kDataLoss                        a record is damaged, or a table's function refused it
 //   kInvalidArgument                 a stream was not given to Open, or a limit is exceeded
 //   kFailedPrecondition              it was called from the function of a write or a table
@@ -274,6 +274,9 @@ class Store {
   // after the term has ended. Its writes are fenced; other threads must pass `term.fence()`. If it
   // returns earlier, the lease is released and contested again. A lease's name is
   // [a-z0-9./-]{1,128}, and not `halo/...`.
+  //
+  // The calls that start a job fail with kAlreadyExists while this store has another job with the
+  // same lease, or with the same name and one of the same streams.
   using Lead = std::function<absl::Status(Term& term)>;
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> RunAsLeader(const std::string& lease,
                                                                  Lead lead);
@@ -298,12 +301,13 @@ class Store {
                                                                JobOptions options = {});
 
   // Makes the job of SubscribeAsLeader or RunOutbox go on from `after`, in whichever process it
-  // runs. Fails as Subscription::Next does if the stream does not have that checkpoint.
+  // runs. Fails with kNotFound if no process has started that job, and as Subscription::Next does
+  // if the stream does not have that checkpoint.
   absl::Status ResetJob(const std::string& name, const Stream& events, Checkpoint after = {});
 
   // These three work on several streams, whose events come in the order of a MergedSubscription.
-  // The lease is `NAME/A.B`, with the streams' names in the order of their numbers. The job shares
-  // each stream's checkpoint with the jobs of the same name.
+  // The lease is `NAME/A.B`, with the streams' names in the order of their numbers. The job keeps
+  // its place in each stream if a later release gives it another list.
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> SubscribeAsLeader(const std::string& name,
                                                                        std::vector<Stream> events,
                                                                        React react,
@@ -315,7 +319,7 @@ class Store {
                         const MergedCheckpoint& after = {});
 
   // Removes the checkpoints of a job that no process runs any more, so that Health stops listing
-  // it. A job that still runs starts over.
+  // it. A job that still runs starts over. Fails with kNotFound if no process has started that job.
   absl::Status RemoveJob(const std::string& name, std::vector<Stream> events);
 
   // Removes all replaced and removed records of a StateTable now, with the keys that they had. That

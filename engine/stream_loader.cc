@@ -126,10 +126,10 @@ absl::Status StreamLoader::Replay(Journal& journal, const ReplayOptions& options
 absl::Status StreamLoader::Scan(Journal& journal, const ReplayOptions& options) {
   std::uint64_t rows = 0;
   const auto take = [&](std::span<const Record> batch) {
-    if (options.cancelled != nullptr && options.cancelled->load(std::memory_order_relaxed)) {
-      return absl::CancelledError("the replay was cancelled");
-    }
     for (const Record& record : batch) {
+      if (options.cancelled != nullptr && options.cancelled->load(std::memory_order_relaxed)) {
+        return absl::CancelledError("the replay was cancelled");
+      }
       Loading* const loading = Find(record.stream);
       if (loading != nullptr && !loading->Skips(record) &&
           loading->stream.Fold(record, loading->floor ? &*loading->floor : nullptr) &&

@@ -1,9 +1,12 @@
 #include "engine/store/call.h"
 
+#include <new>
+
 #include "engine/base/backoff.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "engine/store.h"
+#include "engine/store/user_code.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -27,10 +30,23 @@ absl::Status TimeoutError(const absl::Status& last_error) {
              : absl::UnavailableError(MessageOf(last_error));
 }
 
+absl::Status OutOfMemoryError() {
+  return absl::ResourceExhaustedError("the read ran out of memory");
+}
+
 }  // namespace
 
 absl::Status StoppedError() {
   return absl::CancelledError("the store has been stopped");
+}
+
+absl::Status CatchOutOfMemory(absl::FunctionRef<absl::Status()> read) {
+  try {
+    const absl::Status status = read();
+    return IsOutOfMemory(status) ? OutOfMemoryError() : status;
+  } catch (const std::bad_alloc&) {
+    return OutOfMemoryError();
+  }
 }
 
 Call::Call(Timers& timers, Deadline deadline, Duration grace)

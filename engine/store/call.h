@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include <absl/functional/function_ref.h>
 #include <absl/status/statusor.h>
 
 #include "engine/runtime/await.h"
@@ -32,7 +33,7 @@ class Call : public std::enable_shared_from_this<Call> {
 
   void EndAttempt(const absl::Status& status);
   Deadline deadline() const { return deadline_; }
-  bool has_ended() const { return has_ended_; }
+  const std::atomic<bool>& has_ended() const { return has_ended_; }
 
  private:
   void AttemptUnlessStopped();
@@ -50,6 +51,10 @@ class Call : public std::enable_shared_from_this<Call> {
 };
 
 absl::Status StoppedError();
+
+// Returns the status of `read`, or kResourceExhausted if it throws std::bad_alloc or returns an
+// error that IsOutOfMemory.
+absl::Status CatchOutOfMemory(absl::FunctionRef<absl::Status()> read);
 
 // Turns a function that takes a callback into one that blocks.
 template <class T, class Start>

@@ -56,4 +56,12 @@ void Callbacks::WaitForAdmitted() {
   }
 }
 
+void Callbacks::Finish() {
+  WaitForAdmitted();
+  while (thread_.IsOwnThread() && in_flight() > 0) {
+    thread_.RunNext();
+  }
+  thread_.Finish();
+}
+
 }  // namespace engine::inline libhalo

@@ -38,8 +38,9 @@ class Callbacks {
   void Stop() { is_stopped_ = true; }
   // Waits until the callbacks of all admitted calls have run, unless one of them calls it.
   void WaitForAdmitted();
-  // Runs what is left, and ends the thread.
-  void Finish() { thread_.Finish(); }
+  // Runs the callbacks of all calls, also of those that they begin, and ends the thread. A callback
+  // may call it. REQUIRES: Stop has been called.
+  void Finish();
 
  private:
   // A callback may destroy the store, and this outlives that.

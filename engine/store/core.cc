@@ -19,7 +19,8 @@ StoreCore::StoreCore(std::shared_ptr<Engine> backend, Declarations declared, Sto
       declared_(std::move(declared)),
       options_(std::move(options)),
       callbacks_(options_.max_calls),
-      readers_("store-reader", kReaderThreads) {}
+      readers_("store-reader", kReaderThreads),
+      replays_(std::max(1, options_.postgres.max_conns / 4)) {}
 
 // Each step ends the threads that use what the next one destroys.
 StoreCore::~StoreCore() {
@@ -27,14 +28,13 @@ StoreCore::~StoreCore() {
   callbacks_.Stop();
   timers_.Stop(kCallsGrace);
   timers_.Join();
-  callbacks_.WaitForAdmitted();
+  callbacks_.Finish();
   readers_.Finish();
   repairer_.reset();
   if (runtime_ != nullptr) {
     runtime_->EndCompaction();
   }
   runtime_.reset();
-  callbacks_.Finish();
 }
 
 // A backend that the program has given to Open may serve others too.
@@ -75,20 +75,21 @@ Lane& StoreCore::LaneOf(const Stream& stream) {
 
 void StoreCore::AfterChange(const std::vector<Stream>& streams, const View& seen, Deadline deadline,
                             Timers::Task then, const Term* term) {
-  std::vector<std::pair<StreamId, Digest>> ends;
-  ends.reserve(streams.size());
+  // The calls that wait for the same thing share a condition, so a new view checks that only once.
+  Lane& lane = LaneOf(streams.front());
+  std::vector<Timers::Condition> changes;
+  changes.reserve(streams.size() + 2);
+  changes.push_back({{&lane}, [&lane] { return !CheckHealthy(*lane.Last()).ok(); }});
   for (const Stream& stream : streams) {
-    ends.emplace_back(stream.id(), seen.Find(stream.id())->digest);
+    const StreamId id = stream.id();
+    const Digest end = seen.Find(id)->digest;
+    changes.push_back({{&lane, Raw(id), Raw(end)},
+                       [&lane, id, end] { return lane.Last()->Find(id)->digest != end; }});
   }
-  const auto has_changed = [&lane = LaneOf(streams.front()), ends = std::move(ends), term] {
-    const ViewPtr view = lane.Last();
-    const auto has_moved = [&](const auto& end) {
-      return view->Find(end.first)->digest != end.second;
-    };
-    return !CheckHealthy(*view).ok() || (term != nullptr && !term->valid()) ||
-           std::ranges::any_of(ends, has_moved);
-  };
-  timers_.Add(timers_.NewKey(deadline), std::move(then), has_changed);
+  if (term != nullptr) {
+    changes.push_back({{term}, [term] { return !term->valid(); }});
+  }
+  timers_.Add(timers_.NewKey(deadline), std::move(then), std::move(changes));
 }
 
 absl::Status CheckHealthy(const View& view) {

@@ -11,6 +11,7 @@
 #include "engine/store/page_cache.h"
 #include "engine/store/repairer.h"
 #include "engine/store/timers.h"
+#include "engine/store/turns.h"
 
 namespace engine::inline libhalo {
 
@@ -34,8 +35,10 @@ class StoreCore {
   const StoreOptions& options() const { return options_; }
   Timers& timers() { return timers_; }
   Callbacks& callbacks() { return callbacks_; }
-  // These threads read from the database for the calls.
+  // These threads read pages from the database for the subscribers.
   Workers& readers() { return readers_; }
+  // A replay of the past keeps a connection to its end, so only a few run at once.
+  Turns& replays() { return replays_; }
   PageCache& pages() { return *pages_; }
   JobList& jobs() { return jobs_; }
   Deadline NewDeadline(std::optional<Duration> timeout = {}) const {
@@ -59,6 +62,7 @@ class StoreCore {
   Timers timers_;
   JobList jobs_;
   Workers readers_;
+  Turns replays_;
   std::unique_ptr<Runtime> runtime_;
   std::unique_ptr<PageCache> pages_;
   std::unique_ptr<Repairer> repairer_;

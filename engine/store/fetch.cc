@@ -44,12 +44,10 @@ class FetchCall final : public Call {
     if (has_ended()) {
       return;
     }
-    absl::StatusOr<std::vector<Record>> records = request_.read_records(*fetched_.view);
-    const absl::Status status = records.status();
-    if (status.ok()) {
-      fetched_.records = *std::move(records);
-    }
-    EndAttempt(status);
+    EndAttempt(CatchOutOfMemory([this]() -> absl::Status {
+      ASSIGN_OR_RETURN(fetched_.records, request_.read_records(*fetched_.view));
+      return absl::OkStatus();
+    }));
   }
 
   void Finish(const absl::Status& status) override {
@@ -61,6 +59,57 @@ class FetchCall final : public Call {
   FetchRequest request_;
   Store::Callback<absl::StatusOr<Fetched>> done_;
   Fetched fetched_;
+};
+
+class LongReadCall final : public Call {
+ public:
+  LongReadCall(StoreCore& core, Deadline deadline) : Call(core.timers(), deadline), core_(core) {}
+
+  absl::Status Run(LongRead read) {
+    Start();
+    while (const ViewPtr view = AwaitView()) {
+      EndAttempt(CatchOutOfMemory([&] { return read(*view, has_ended()); }));
+    }
+    const MutexLock lock(mutex_);
+    return *result_;
+  }
+
+ private:
+  void Attempt() override {
+    core_.runtime().main().coalescer().Join(std::bind_front(
+        &LongReadCall::TakeView, std::static_pointer_cast<LongReadCall>(shared_from_this())));
+  }
+
+  void TakeView(const absl::StatusOr<ViewPtr>& view) {
+    if (const absl::Status status = view.ok() ? CheckHealthy(**view) : view.status();
+        !status.ok()) {
+      return EndAttempt(status);
+    }
+    const MutexLock lock(mutex_);
+    view_ = *view;
+    changed_.Signal();
+  }
+
+  void Finish(const absl::Status& status) override {
+    const MutexLock lock(mutex_);
+    result_ = status;
+    changed_.Signal();
+  }
+
+  // Returns null once the call has ended.
+  ViewPtr AwaitView() {
+    const MutexLock lock(mutex_);
+    while (!result_ && view_ == nullptr) {
+      changed_.Wait(mutex_);
+    }
+    return result_ ? nullptr : std::exchange(view_, nullptr);
+  }
+
+  StoreCore& core_;
+  Mutex mutex_;
+  CondVar changed_;
+  ViewPtr view_ ABSL_GUARDED_BY(mutex_);
+  std::optional<absl::Status> result_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace
@@ -78,6 +127,13 @@ absl::StatusOr<Fetched> FetchAndWait(StoreCore& core, FetchRequest request) {
     }
   }
   return Await<Fetched>([&](auto done) { Fetch(core, std::move(request), std::move(done)); });
+}
+
+absl::Status FetchAndRead(StoreCore& core, Deadline deadline, LongRead read) {
+  absl::Status status = StoppedError();
+  core.readers().RunHere(
+      [&] { status = std::make_shared<LongReadCall>(core, deadline)->Run(read); });
+  return status;
 }
 
 }  // namespace engine::inline libhalo

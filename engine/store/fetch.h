@@ -12,7 +12,7 @@ struct FetchRequest {
   Freshness freshness = Freshness::kLatest;
   // Whether the first attempt may take the last view, whatever `freshness` says.
   bool tries_last_view = false;
-  // Optional. It may block, and may still run after the call has ended.
+  // Optional. It reads a page on one of StoreCore::readers, and may outlast the call.
   std::function<absl::StatusOr<std::vector<Record>>(const View& view)> read_records = {};
 };
 
@@ -25,5 +25,12 @@ struct Fetched {
 void Fetch(StoreCore& core, FetchRequest request, Store::Callback<absl::StatusOr<Fetched>> done);
 
 absl::StatusOr<Fetched> FetchAndWait(StoreCore& core, FetchRequest request);
+
+// Runs `read` on this thread with the latest view, and repeats it and fails as a Call does. So a
+// long read takes no thread that subscribers need. `read` must return soon after `has_ended` is
+// set, which happens at the deadline and when the store stops.
+using LongRead =
+    absl::FunctionRef<absl::Status(const View& view, const std::atomic<bool>& has_ended)>;
+absl::Status FetchAndRead(StoreCore& core, Deadline deadline, LongRead read);
 
 }  // namespace engine::inline libhalo

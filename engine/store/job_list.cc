@@ -22,6 +22,38 @@ absl::Status JobErrorIn(const std::optional<Entry>& row) {
 
 }  // namespace
 
+absl::StatusOr<JobList::Claim> JobList::ClaimNames(std::vector<std::string> names) {
+  const MutexLock lock(mutex_);
+  std::erase_if(claims_, [](const auto& entry) { return entry.second.expired(); });
+  for (const std::string& name : names) {
+    if (claims_.contains(name)) {
+      return absl::AlreadyExistsError(
+          "this store already runs the job " + name +
+          "; give the new job another name, or destroy the other first");
+    }
+  }
+  const auto claim = std::make_shared<const std::vector<std::string>>(std::move(names));
+  for (const std::string& name : *claim) {
+    claims_[name] = claim;
+  }
+  return claim;
+}
+
+void JobList::NoteStarted(const std::string& checkpoint) {
+  const MutexLock lock(mutex_);
+  started_.insert(checkpoint);
+}
+
+bool JobList::WasStarted(const std::string& checkpoint) const {
+  const MutexLock lock(mutex_);
+  return started_.contains(checkpoint);
+}
+
+void JobList::ForgetStarted(const std::string& checkpoint) {
+  const MutexLock lock(mutex_);
+  started_.erase(checkpoint);
+}
+
 void JobList::Add(ListedJob& job) {
   const MutexLock lock(mutex_);
   jobs_.push_back(&job);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 
 #include "engine/key_value.h"
 #include "engine/store.h"
@@ -23,6 +24,16 @@ class ListedJob : public Job {
 // Thread-safe; never blocks.
 class JobList {
  public:
+  // It keeps the names of a job's lease and checkpoints from other jobs until it is destroyed.
+  using Claim = std::shared_ptr<const std::vector<std::string>>;
+  // Fails with kAlreadyExists if another claim has one of the names.
+  absl::StatusOr<Claim> ClaimNames(std::vector<std::string> names);
+
+  // These remember the checkpoints of the subscribers that this process has started.
+  void NoteStarted(const std::string& checkpoint);
+  bool WasStarted(const std::string& checkpoint) const;
+  void ForgetStarted(const std::string& checkpoint);
+
   // After Stop, it stops the job.
   void Add(ListedJob& job);
   void Remove(ListedJob& job);
@@ -38,6 +49,8 @@ class JobList {
  private:
   mutable Mutex mutex_;
   std::vector<ListedJob*> jobs_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::string, Claim::weak_type> claims_ ABSL_GUARDED_BY(mutex_);
+  std::set<std::string> started_ ABSL_GUARDED_BY(mutex_);
   bool is_stopped_ ABSL_GUARDED_BY(mutex_) = false;
   std::map<std::string, absl::Status> shared_errors_ ABSL_GUARDED_BY(mutex_);
   Deadline next_fetch_ ABSL_GUARDED_BY(mutex_) = Deadline::After({});

@@ -16,9 +16,10 @@ absl::Status LeasedJob::CheckStart(StoreCore& core, const std::string& lease) {
   return core.timers().is_stopped() ? StoppedError() : absl::OkStatus();
 }
 
-LeasedJob::LeasedJob(std::shared_ptr<StoreCore> core, const std::string& lease, bool is_subscriber,
-                     Work work)
+LeasedJob::LeasedJob(std::shared_ptr<StoreCore> core, JobList::Claim claim,
+                     const std::string& lease, bool is_subscriber, Work work)
     : core_(std::move(core)),
+      claim_(std::move(claim)),
       is_subscriber_(is_subscriber),
       elector_(core_->runtime().Elect({.lease = lease, .ttl = core_->options().lease_ttl},
                                       [this, work = std::move(work)](Term& term) {
@@ -71,8 +72,9 @@ void LeasedJob::Share(const Term& term, const absl::Status& status) {
 
 absl::StatusOr<std::unique_ptr<Job>> Store::RunAsLeader(const std::string& lease, Lead lead) {
   RETURN_IF_ERROR(LeasedJob::CheckStart(*core_, lease));
+  ASSIGN_OR_RETURN(const JobList::Claim claim, core_->jobs().ClaimNames({lease}));
   return std::make_unique<LeasedJob>(
-      core_, lease, false, [lead = std::move(lead)](LeasedJob& job, Term& term) {
+      core_, claim, lease, false, [lead = std::move(lead)](LeasedJob& job, Term& term) {
         job.Report(term, RunUserCode(AllowedCalls::kAll, [&] { return lead(term); }));
       });
 }

@@ -14,9 +14,9 @@ class LeasedJob final : public ListedJob {
   // Fails with kInvalidArgument for a name that no job may have.
   static absl::Status CheckStart(StoreCore& core, const std::string& lease);
 
-  // REQUIRES: CheckStart has passed.
-  LeasedJob(std::shared_ptr<StoreCore> core, const std::string& lease, bool is_subscriber,
-            Work work);
+  // REQUIRES: CheckStart has passed, and `claim` has the lease's name.
+  LeasedJob(std::shared_ptr<StoreCore> core, JobList::Claim claim, const std::string& lease,
+            bool is_subscriber, Work work);
   ~LeasedJob() override;
 
   bool is_leading() const override { return elector_.state().leading; }
@@ -33,6 +33,7 @@ class LeasedJob final : public ListedJob {
   void Share(const Term& term, const absl::Status& status);
 
   const std::shared_ptr<StoreCore> core_;
+  const JobList::Claim claim_;
   const bool is_subscriber_;
   mutable Mutex mutex_;
   absl::Status status_ ABSL_GUARDED_BY(mutex_);

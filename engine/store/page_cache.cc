@@ -2,106 +2,170 @@
 
 #include <algorithm>
 
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/store/call.h"
 
 namespace engine::inline libhalo {
 namespace {
 
-constexpr Duration kPageLifetime = std::chrono::seconds(1);
-constexpr std::size_t kMaxPages = 16;
-// A larger page goes only to those who wait for it.
-constexpr std::size_t kMaxKeptPageBytes = std::size_t{2} << 20;
+constexpr Duration kUsedPageLifetime = std::chrono::seconds(1);
+constexpr Duration kUnreadPageLifetime = std::chrono::minutes(1);
+constexpr Duration kReadAheadTimeout = std::chrono::seconds(1);
+constexpr std::size_t kMaxUsedPages = 16;
+constexpr std::size_t kCacheBytes = std::size_t{32} << 20;
+// The pages of one subscriber's streams take about this much together.
+constexpr std::size_t kSubscriberBytes = kCacheBytes / 4;
+// A smaller page counts as this, which limits the number of pages.
+constexpr std::size_t kLeastPageBytes = std::size_t{16} << 10;
 // With two, Postgres sends one page while this process decodes the other.
-constexpr int kPagesAhead = 2;
+constexpr std::size_t kPagesAhead = 2;
+
+bool IsBeforePurge(std::span<const Record> records, const PageRequest& request) {
+  return GUARD_AGAINST("library.page-of-purge", records.front().tx < request.purged);
+}
 
 }  // namespace
 
-absl::StatusOr<std::vector<Record>> PageCache::Read(const PageRequest& request, Position end,
-                                                    Deadline deadline) {
-  ASSIGN_OR_RETURN(const Rows rows, Get(request, deadline));
-  if (rows->size() == kSubscriptionPageRows && CostOf(*rows) <= kMaxKeptPageBytes) {
-    PageRequest next = request;
-    for (int ahead = 0; ahead < kPagesAhead; ++ahead) {
-      next.from = Position{Raw(next.from) + next.rows};
-      if (Raw(next.from) + next.rows - 1 <= Raw(end)) {
-        readers_.Post([this, next] { ReadAhead(next); });
-      }
-    }
-  }
-  return *rows;
+std::span<const Record> JournalPage::From(Position position) const {
+  return {std::ranges::lower_bound(records, position, {}, &Record::position), records.end()};
 }
 
-absl::StatusOr<PageCache::Rows> PageCache::Get(const PageRequest& request, Deadline deadline) {
-  const auto own = std::make_shared<Page>(Page{request, /*is_used=*/true});
+absl::StatusOr<JournalPagePtr> PageCache::Read(const PageRequest& request, Deadline deadline) {
+  EntryPtr own;
   {
     const MutexLock lock(mutex_);
-    // If another thread's read fails, this one tries for itself, with its own deadline.
-    while (const PagePtr page = Find(request)) {
-      page->is_used = true;
-      while (page->is_loading) {
+    // If another thread's read fails or ends too early, this one reads with its own deadline.
+    while (const EntryPtr entry = Find(request)) {
+      if (!entry->is_loading) {
+        return HandOut(*entry, request);
+      }
+      while (entry->is_loading) {
         if (!loaded_.WaitUntil(mutex_, deadline)) {
           return absl::DeadlineExceededError("the store did not answer in time");
         }
       }
-      if (page->rows != nullptr) {
-        return page->rows;
+    }
+    own = Add(request);
+  }
+  RETURN_IF_ERROR(Load(own, deadline));
+  const MutexLock lock(mutex_);
+  return HandOut(*own, request);
+}
+
+JournalPagePtr PageCache::HandOut(Entry& entry, const PageRequest& request) {
+  const std::vector<Record>& records = entry.page->records;
+  if (!std::exchange(entry.is_asked_for, true) && records.size() == kSubscriptionPageRows &&
+      (1 + kPagesAhead) * entry.bytes * request.streams <= kSubscriberBytes &&
+      !IsBeforePurge(records, request)) {
+    for (std::size_t ahead = 0; ahead < kPagesAhead; ++ahead) {
+      PageRequest next = request;
+      next.from = Position{Raw(entry.last) + ahead * kSubscriptionPageRows + 1};
+      if (Raw(next.from) + kSubscriptionPageRows - 1 <= Raw(request.end)) {
+        readers_.Post([this, next] { ReadAhead(next); });
       }
     }
-    Add(own);
   }
-  return Load(own, deadline);
+  return entry.page;
 }
 
-// A page gets its place only here. Otherwise all readers could wait for a task that none has begun.
+// A page gets its entry only here. Otherwise all readers could wait for a task that none has begun.
 void PageCache::ReadAhead(const PageRequest& request) {
-  const auto page = std::make_shared<Page>(Page{request, /*is_used=*/false});
+  EntryPtr own;
   {
     const MutexLock lock(mutex_);
-    if (Find(request) != nullptr || !Add(page)) {
+    std::size_t unread_bytes = 0;
+    for (const EntryPtr& entry : entries_) {
+      unread_bytes += entry->is_loading || entry->page->is_used_up ? 0 : entry->bytes;
+    }
+    // It must not push out the pages that subscribers are in the middle of.
+    if (unread_bytes > kCacheBytes / 2 || Find(request) != nullptr) {
       return;
     }
+    own = Add(request);
   }
-  Load(page, Deadline::After(kPageLifetime)).IgnoreError();
+  Load(own, Deadline::After(kReadAheadTimeout)).IgnoreError();
 }
 
-absl::StatusOr<PageCache::Rows> PageCache::Load(const PagePtr& page, Deadline deadline) {
-  const PageRequest& request = page->request;
-  absl::StatusOr<std::vector<Record>> read =
-      journal_.ReadStream(request.stream, request.from, static_cast<int>(request.rows), deadline);
-  const absl::Status status = read.status();
-  const Rows rows =
-      status.ok() ? std::make_shared<const std::vector<Record>>(*std::move(read)) : nullptr;
-  const bool is_kept = status.ok() && !rows->empty() && CostOf(*rows) <= kMaxKeptPageBytes;
-  const MutexLock lock(mutex_);
-  page->rows = rows;
-  page->is_loading = false;
-  page->loaded_at = clock_.SinceBoot();
-  if (!is_kept) {
-    pages_.remove(page);
-  }
-  loaded_.SignalAll();
-  return status.ok() ? absl::StatusOr<Rows>(rows) : status;
-}
-
-PageCache::PagePtr PageCache::Find(const PageRequest& request) {
-  pages_.remove_if([now = clock_.SinceBoot()](const PagePtr& page) {
-    return !page->is_loading && now - page->loaded_at >= kPageLifetime;
+absl::Status PageCache::Load(const EntryPtr& entry, Deadline deadline) {
+  const PageRequest& request = entry->request;
+  std::shared_ptr<JournalPage> page;
+  absl::Status status = CatchOutOfMemory([&]() -> absl::Status {
+    page = std::make_shared<JournalPage>();
+    const auto rows = static_cast<int>(Raw(entry->last) - Raw(request.from) + 1);
+    ASSIGN_OR_RETURN(page->records,
+                     journal_.ReadStream(request.stream, request.from, rows, deadline));
+    return absl::OkStatus();
   });
-  const auto found = std::ranges::find(pages_, request, &Page::request);
-  return found == pages_.end() ? nullptr : *found;
+  const std::size_t bytes = status.ok() ? CostOf(page->records) : 0;
+  const MutexLock lock(mutex_);
+  entry->page = page;
+  entry->is_loading = false;
+  entry->loaded_at = clock_.SinceBoot();
+  loaded_.SignalAll();
+  if (!status.ok() || page->records.empty()) {
+    entries_.remove(entry);
+    return status;
+  }
+  // After a gap, the rows may go beyond what the request's history is known to have.
+  entry->last = std::min(entry->last, page->records.back().position);
+  entry->bytes = std::max(bytes, kLeastPageBytes);
+  if (IsBeforePurge(page->records, request) || entry->last != page->records.back().position) {
+    entries_.remove(entry);
+  }
+  row_bytes_[request.stream] = bytes / page->records.size();
+  Shrink();
+  return status;
 }
 
-bool PageCache::Add(const PagePtr& page) {
-  if (pages_.size() == kMaxPages) {
-    const auto done = std::ranges::find_if(
-        pages_, [](const PagePtr& old) { return old->is_used && !old->is_loading; });
-    if (done == pages_.end()) {
-      return false;
-    }
-    pages_.erase(done);
+PageCache::EntryPtr PageCache::Find(const PageRequest& request) {
+  const auto found = std::ranges::find_if(entries_, [&](const EntryPtr& entry) {
+    return entry->request.stream == request.stream && entry->request.from <= request.from &&
+           request.from <= entry->last &&
+           GUARD("library.page-of-history", entry->request.history == request.history) &&
+           (entry->is_loading ||
+            (!IsExpired(*entry) && !IsBeforePurge(entry->page->records, request)));
+  });
+  if (found == entries_.end()) {
+    return nullptr;
   }
-  pages_.push_back(page);
-  return true;
+  entries_.splice(entries_.end(), entries_, found);
+  return entries_.back();
+}
+
+PageCache::EntryPtr PageCache::Add(const PageRequest& request) {
+  const std::size_t row_bytes =
+      row_bytes_.try_emplace(request.stream, kSubscriberBytes / kSubscriptionPageRows)
+          .first->second;
+  const std::uint64_t rows = std::clamp<std::uint64_t>(
+      kSubscriberBytes / request.streams / row_bytes, 1, kSubscriptionPageRows);
+  const Position last = std::min(request.end, Position{Raw(request.from) + rows - 1});
+  return entries_.emplace_back(std::make_shared<Entry>(Entry{request, last}));
+}
+
+bool PageCache::IsExpired(const Entry& entry) const {
+  return clock_.SinceBoot() - entry.loaded_at >=
+         (entry.page->is_used_up ? kUsedPageLifetime : kUnreadPageLifetime);
+}
+
+void PageCache::Shrink() {
+  std::size_t bytes = 0;
+  std::size_t used_pages = 0;
+  // The unread pages choose their places first, and of each sort the most recently used.
+  for (const bool is_used_up : {false, true}) {
+    for (auto place = entries_.end(); place != entries_.begin();) {
+      const Entry& entry = **--place;
+      if (entry.is_loading || entry.page->is_used_up != is_used_up) {
+        continue;
+      }
+      if (bytes + entry.bytes > kCacheBytes || (is_used_up && ++used_pages > kMaxUsedPages) ||
+          IsExpired(entry)) {
+        place = entries_.erase(place);
+      } else {
+        bytes += entry.bytes;
+      }
+    }
+  }
 }
 
 }  // namespace engine::inline libhalo

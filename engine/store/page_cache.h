@@ -1,12 +1,16 @@
-// PageCache lets the subscribers of a store share the pages that they read from the journal.
+// PageCache keeps the pages that a store's subscribers have read from the journal, so that each
+// record is read about once.
 //
 // After a commit, all subscribers at the end of a stream want the same rows. One of them reads
-// those, and the others wait for it. For a subscriber that is far behind, other threads read the
-// next pages meanwhile. A page is kept for a second, and each subscriber checks its rows itself.
+// those, and the others wait for it. A subscriber of several streams takes only a part of each
+// stream's page, and finds the rest here with its next call. For a subscriber that is far behind,
+// other threads read the next pages meanwhile. Each subscriber checks the rows that it takes.
 
 #pragma once
 
+#include <atomic>
 #include <list>
+#include <map>
 
 #include "engine/base/mutex.h"
 #include "engine/journal.h"
@@ -17,49 +21,67 @@ namespace engine::inline libhalo {
 inline constexpr std::uint64_t kSubscriptionPageRows = 1000;
 
 struct PageRequest {
-  friend bool operator==(const PageRequest&, const PageRequest&) = default;
-
   StreamId stream;
-  std::uint64_t history;  // It differs after a restore, as TableImage::rebuilds does.
   Position from;
-  std::uint64_t rows;
+  Position end;               // The stream's last position. It is not before `from`.
+  std::uint64_t history = 0;  // It differs after a restore, as TableImage::rebuilds does.
+  // A purge may be removing the records before this transaction, so only the journal has those.
+  Tx purged = Tx::kBeforeFirst;
+  std::size_t streams = 1;  // The subscriber follows this many. Their pages must fit together.
 };
 
-// Thread-safe.
+struct JournalPage {
+  // Returns the records from that position on.
+  std::span<const Record> From(Position position) const;
+
+  std::vector<Record> records;
+  // A subscriber sets this when it has taken the last record, or has found a faulty one. The cache
+  // then serves the page until it is a second old, and otherwise for a minute.
+  mutable std::atomic<bool> is_used_up = false;
+};
+using JournalPagePtr = std::shared_ptr<const JournalPage>;
+
+// Thread-safe. It keeps at most 32 MiB.
 class PageCache {
  public:
   // `readers` must finish before the cache or the journal is destroyed.
   PageCache(Journal& journal, Workers& readers, const Clock& clock = SystemClock())
       : journal_(journal), readers_(readers), clock_(clock) {}
 
-  // Works as Journal::ReadStream. `end` is the stream's last position.
-  absl::StatusOr<std::vector<Record>> Read(const PageRequest& request, Position end,
-                                           Deadline deadline);
+  // Returns a page with the first rows that Journal::ReadStream has from `request.from` on, and
+  // fails as that does. The page may begin earlier, and may go beyond `request.end`.
+  absl::StatusOr<JournalPagePtr> Read(const PageRequest& request, Deadline deadline);
 
  private:
-  using Rows = std::shared_ptr<const std::vector<Record>>;
-  struct Page {
+  struct Entry {
     PageRequest request;
-    bool is_used;  // A subscriber has asked for it.
+    Position last;
+    JournalPagePtr page = nullptr;
     bool is_loading = true;
-    Rows rows = nullptr;
+    bool is_asked_for = false;
+    std::size_t bytes = 0;
     Duration loaded_at = {};
   };
-  using PagePtr = std::shared_ptr<Page>;
+  using EntryPtr = std::shared_ptr<Entry>;
 
-  absl::StatusOr<Rows> Get(const PageRequest& request, Deadline deadline);
   void ReadAhead(const PageRequest& request);
-  absl::StatusOr<Rows> Load(const PagePtr& page, Deadline deadline);
-  PagePtr Find(const PageRequest& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  // Returns false if all places have pages that are still needed.
-  bool Add(const PagePtr& page) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Status Load(const EntryPtr& entry, Deadline deadline);
+  JournalPagePtr HandOut(Entry& entry, const PageRequest& request)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  EntryPtr Find(const PageRequest& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  EntryPtr Add(const PageRequest& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool IsExpired(const Entry& entry) const;
+  // Drops pages until the rest is within the limits.
+  void Shrink() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   Journal& journal_;
   Workers& readers_;
   const Clock& clock_;
-  Mutex mutex_;  // It guards the pages' members too.
+  Mutex mutex_;  // It guards the entries' members too.
   CondVar loaded_;
-  std::list<PagePtr> pages_ ABSL_GUARDED_BY(mutex_);  // The oldest comes first.
+  std::list<EntryPtr> entries_ ABSL_GUARDED_BY(mutex_);  // The least recently used comes first.
+  // The mean RowCost in each stream's last page.
+  std::map<StreamId, std::size_t> row_bytes_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace engine::inline libhalo

@@ -2,12 +2,14 @@
 
 #include "engine/past.h"
 #include "engine/store/backend.h"
+#include "engine/store/call.h"
 #include "engine/store/fetch.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/padding.h"
 #include "engine/store/table_projection.h"
 #include "engine/store/user_code.h"
 #include "engine/store/view_reader.h"
+#include "engine/stream_loader.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -48,7 +50,7 @@ absl::StatusOr<Reach> ReachOf(Journal& journal, const Stream& stream, const Stre
 // Returns the stream as of `point`. Its health is kOutOfRange if it was compacted past that.
 absl::StatusOr<StreamView> ReplayUntil(Journal& journal, const std::vector<StreamTail>& tails,
                                        const Stream& stream, std::unique_ptr<Projection> projection,
-                                       AsOf point, Deadline deadline) {
+                                       AsOf point, ReplayOptions options) {
   StreamView empty;
   empty.stream = stream.id();
   empty.image = projection->Publish();
@@ -58,39 +60,53 @@ absl::StatusOr<StreamView> ReplayUntil(Journal& journal, const std::vector<Strea
   }
   Projections projections;
   projections.push_back(std::move(projection));
-  Follower follower(std::move(projections));
-  const absl::StatusOr<Reach> reach = ReachOf(journal, stream, *tail, point, deadline);
-  const absl::Status replayed =
-      reach.ok() ? follower.Replay(journal, reach->through, deadline) : reach.status();
+  StreamLoader loader(FollowedStream::Of(std::move(projections)));
+  ASSIGN_OR_RETURN(const Reach reach, ReachOf(journal, stream, *tail, point, options.deadline));
+  options.through = reach.through;
+  const absl::Status replayed = loader.Replay(journal, options);
   if (absl::IsOutOfRange(replayed)) {
     empty.health = CompactedPast(stream);
     return empty;
   }
   RETURN_IF_ERROR(replayed);
-  StreamView view = follower.view()->streams.front();
-  RETURN_IF_ERROR(view.health);
-  view.tx = reach->last.tx;
-  view.at = reach->last.at;
-  return view;
+  const FollowedStream loaded = std::move(std::move(loader).TakeStreams().front());
+  RETURN_IF_ERROR(loaded.health);
+  return StreamView{.stream = stream.id(),
+                    .position = loaded.cursor.position,
+                    .digest = loaded.cursor.digest,
+                    .tx = reach.last.tx,
+                    .at = reach.last.at,
+                    .health = absl::OkStatus(),
+                    .image = loaded.projection->Publish()};
 }
 
 absl::StatusOr<View> ReplayAllUntil(Journal& journal, const Declarations& declared, AsOf point,
-                                    Deadline deadline) {
+                                    const ReplayOptions& options) {
   // The tails are of one moment. So the streams fit together, even if the point lies after it.
-  ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(deadline));
+  ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(options.deadline));
   View view;
   for (const TableSpecPtr& table : declared.tables()) {
     if (Raw(table->stream.id()) >= kFirstOwnStream) {
       continue;
     }
     ASSIGN_OR_RETURN(StreamView stream, ReplayUntil(journal, tails, table->stream,
-                                                    MakeTableProjection(table), point, deadline));
+                                                    MakeTableProjection(table), point, options));
     view.tx = std::max(view.tx, stream.tx);
     view.at = std::max(view.at, stream.at);
     view.streams.push_back(std::move(stream));
   }
   std::ranges::sort(view.streams, {}, &StreamView::stream);
   return view;
+}
+
+absl::Status ReplayInTurn(
+    StoreCore& core, Deadline deadline, const std::atomic<bool>& cancelled,
+    absl::FunctionRef<absl::Status(Journal& journal, const ReplayOptions& options)> replay) {
+  return core.replays().Run(deadline, [&] {
+    return cancelled
+               ? StoppedError()
+               : replay(core.runtime().journal(), {.deadline = deadline, .cancelled = &cancelled});
+  });
 }
 
 // It keeps one key's newest record, and decodes none.
@@ -124,20 +140,29 @@ class NewestRecord final : public Projection {
 
 }  // namespace
 
-absl::StatusOr<std::vector<Record>> FindPastRecord(Journal& journal, const Stream& table,
+absl::StatusOr<std::vector<Record>> FindPastRecord(StoreCore& core, const Stream& table,
                                                    const std::string& key, AsOf point,
-                                                   Deadline deadline) {
-  ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(deadline));
+                                                   Deadline deadline,
+                                                   const std::atomic<bool>& cancelled) {
   std::vector<Record> newest;
-  ASSIGN_OR_RETURN(
-      const StreamView replayed,
-      ReplayUntil(journal, tails, table, std::make_unique<NewestRecord>(table.id(), key, newest),
-                  point, deadline));
-  RETURN_IF_ERROR(replayed.health);
+  const auto replay = [&](Journal& journal, const ReplayOptions& options) -> absl::Status {
+    ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(deadline));
+    ASSIGN_OR_RETURN(
+        const StreamView replayed,
+        ReplayUntil(journal, tails, table, std::make_unique<NewestRecord>(table.id(), key, newest),
+                    point, options));
+    return replayed.health;
+  };
+  RETURN_IF_ERROR(ReplayInTurn(core, deadline, cancelled, replay));
   return newest;
 }
 
 struct PastStore::Replayed {
+  absl::Status Replay(AsOf point, Journal& journal, const ReplayOptions& options) {
+    ASSIGN_OR_RETURN(view, ReplayAllUntil(journal, declared, point, options));
+    return absl::OkStatus();
+  }
+
   Declarations declared;
   View view = {};
 };
@@ -148,10 +173,11 @@ absl::StatusOr<PastStore> PastStore::Open(const std::string& where, std::vector<
       Declarations declared,
       Declarations::Make(std::move(streams), {.stops_only_bad_keys = options.stops_only_bad_keys}));
   ASSIGN_OR_RETURN(const auto engine, OpenBackendForReading(where, declared.catalogue(), options));
-  ASSIGN_OR_RETURN(View view,
-                   ReplayAllUntil(engine->journal(), declared, point, Deadline::Infinite()));
-  return PastStore(
-      std::make_shared<const Replayed>(Replayed{std::move(declared), std::move(view)}));
+  const auto replayed = std::make_shared<Replayed>(Replayed{std::move(declared)});
+  RETURN_IF_ERROR(CatchOutOfMemory([&] {
+    return replayed->Replay(point, engine->journal(), {.deadline = Deadline::Infinite()});
+  }));
+  return PastStore(replayed);
 }
 
 absl::StatusOr<PastStore> PastStore::Open(Store& store, AsOf point,
@@ -160,14 +186,11 @@ absl::StatusOr<PastStore> PastStore::Open(Store& store, AsOf point,
   RETURN_IF_ERROR(CheckTimeout(timeout));
   StoreCore& core = *store.core_;
   const auto replayed = std::make_shared<Replayed>(Replayed{core.declared()});
-  FetchRequest request{core.runtime().main(), core.NewDeadline(timeout)};
-  request.read_records = [&journal = core.runtime().journal(), replayed, point,
-                          deadline = request.deadline](
-                             const View& /*present*/) -> absl::StatusOr<std::vector<Record>> {
-    ASSIGN_OR_RETURN(replayed->view, ReplayAllUntil(journal, replayed->declared, point, deadline));
-    return std::vector<Record>();
-  };
-  RETURN_IF_ERROR(FetchAndWait(core, std::move(request)).status());
+  const Deadline deadline = core.NewDeadline(timeout);
+  const auto replay = std::bind_front(&Replayed::Replay, replayed, point);
+  RETURN_IF_ERROR(FetchAndRead(core, deadline, [&](const View& /*present*/, const auto& has_ended) {
+    return ReplayInTurn(core, deadline, has_ended, replay);
+  }));
   return PastStore(replayed);
 }
 

@@ -2,15 +2,15 @@
 
 #pragma once
 
-#include "engine/follower.h"
-#include "engine/store.h"
+#include "engine/store/core.h"
 
 namespace engine::inline libhalo {
 
-// Returns the key's state record at `point`, if it had one. It reads the whole table up to there.
-// Fails with kOutOfRange if the table was compacted past the point.
-absl::StatusOr<std::vector<Record>> FindPastRecord(Journal& journal, const Stream& table,
+// Returns the key's state record at `point`, if it had one. It reads the whole table up to there,
+// unless `cancelled` is set. Fails with kOutOfRange if the table was compacted past the point.
+absl::StatusOr<std::vector<Record>> FindPastRecord(StoreCore& core, const Stream& table,
                                                    const std::string& key, AsOf point,
-                                                   Deadline deadline);
+                                                   Deadline deadline,
+                                                   const std::atomic<bool>& cancelled);
 
 }  // namespace engine::inline libhalo

@@ -5,6 +5,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "engine/store/call.h"
+#include "engine/store/fetch.h"
 #include "engine/store/leased_job.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/subscription.h"
@@ -26,6 +27,15 @@ constexpr Duration kReactionTimeout = std::chrono::seconds(5);
 // In the stored format, a job has one row with a Checkpoint for each of its streams.
 struct StoredCheckpoint {
   std::string KeyOf(const Stream& stream) const { return job + "/" + stream.name(); }
+
+  std::vector<std::string> Keys() const {
+    std::vector<std::string> keys;
+    keys.reserve(streams.size());
+    for (const Stream& stream : streams) {
+      keys.push_back(KeyOf(stream));
+    }
+    return keys;
+  }
 
   MergedCheckpoint Get(const Reader& state) const {
     MergedCheckpoint checkpoint;
@@ -73,13 +83,67 @@ struct StoredCheckpoint {
   std::string lease = {};
 };
 
+// A job has no checkpoint before its first commit. So that ResetJob in another process knows the
+// job even then, its leader puts a row with this key into KeyValue.
+std::string StartMarkOf(const std::string& checkpoint) {
+  return "job-started/" + checkpoint;
+}
+
+std::vector<std::uint64_t> HistoriesOf(const std::vector<Stream>& streams, const View& view) {
+  std::vector<std::uint64_t> histories;
+  histories.reserve(streams.size());
+  for (const Stream& stream : streams) {
+    histories.push_back(TableImage::In(view, stream).rebuilds);
+  }
+  return histories;
+}
+
+// The events that a leader has read and not yet committed. A commit may take only a few of a page.
+class UnhandledEvents {
+ public:
+  // Returns the events that follow `after` in the history of `view`. Fails as ReadPage does.
+  absl::StatusOr<const std::vector<Record>*> After(const MergedCheckpoint& after, StoreCore& core,
+                                                   const View& view,
+                                                   const std::vector<Stream>& streams) {
+    auto next = events_.begin();
+    while (next != events_.end() && before_ != after) {
+      before_.Pass(*next++);
+    }
+    events_.erase(events_.begin(), next);
+    before_ = after;
+    const std::vector<std::uint64_t> histories = HistoriesOf(streams, view);
+    if (!GUARD("library.rest-of-history", std::exchange(histories_, histories) == histories)) {
+      events_.clear();
+    }
+    if (events_.empty()) {
+      RETURN_IF_ERROR(CatchOutOfMemory([&]() -> absl::Status {
+        ASSIGN_OR_RETURN(events_, ReadPage(core, view, streams, after, core.NewDeadline()));
+        return absl::OkStatus();
+      }));
+    }
+    return &events_;
+  }
+
+ private:
+  MergedCheckpoint before_;
+  std::vector<std::uint64_t> histories_;
+  std::vector<Record> events_;
+};
+
+// What a leader remembers during its term.
+struct TermProgress {
+  UnhandledEvents unhandled;
+  bool has_marked_start = false;
+};
+
 // It has either `react` or `send`.
 struct Subscriber {
   void operator()(LeasedJob& job, Term& term) const {
     absl::Status status;
+    TermProgress progress;
     while (term.valid() && !IsFenced(status)) {
       const ViewPtr view = core.runtime().main().Last();
-      const absl::StatusOr<bool> had_events = CommitPage(*view, term);
+      const absl::StatusOr<bool> had_events = CommitPage(*view, term, progress);
       status = had_events.status();
       job.Report(term, status);
       if (!had_events.ok()) {
@@ -101,7 +165,7 @@ struct Subscriber {
     }).IgnoreError();
   }
 
-  absl::StatusOr<bool> CommitPage(const View& view, Term& term) const {
+  absl::StatusOr<bool> CommitPage(const View& view, Term& term, TermProgress& progress) const {
     RETURN_IF_ERROR(CheckHealthy(view));
     const WriteOptions fenced = {.fence = term.fence(), .timeout = kReactionTimeout};
     const ViewReader seen(core.declared(), view);
@@ -112,8 +176,13 @@ struct Subscriber {
       RETURN_IF_ERROR(CommitWrite(core, begin, fenced).status());
       return true;
     }
-    ASSIGN_OR_RETURN(const std::vector<Record> events,
-                     ReadPage(core, view, stored.streams, after, core.NewDeadline()));
+    if (!progress.has_marked_start && !stored.IsSet(seen)) {
+      RETURN_IF_ERROR(MarkStart());
+      progress.has_marked_start = true;
+    }
+    ASSIGN_OR_RETURN(const std::vector<Record>* unhandled,
+                     progress.unhandled.After(after, core, view, stored.streams));
+    const std::vector<Record>& events = *unhandled;
     if (events.empty()) {
       return false;
     }
@@ -122,10 +191,8 @@ struct Subscriber {
     }
     // The events were read without the lock. If they are outdated, the next page replaces them.
     const auto body = [&](ViewReader& state) -> absl::Status {
-      const bool is_same_history = std::ranges::all_of(stored.streams, [&](const Stream& stream) {
-        return TableImage::In(state.view(), stream).rebuilds ==
-               TableImage::In(view, stream).rebuilds;
-      });
+      const bool is_same_history =
+          HistoriesOf(stored.streams, state.view()) == HistoriesOf(stored.streams, view);
       if (!GUARD("library.reacts-in-history", is_same_history) ||
           !GUARD("library.reacts-once", stored.Get(state) == after)) {
         return absl::OkStatus();
@@ -139,6 +206,14 @@ struct Subscriber {
     };
     RETURN_IF_ERROR(CommitWrite(core, body, fenced).status());
     return true;
+  }
+
+  absl::Status MarkStart() const {
+    for (const std::string& key : stored.Keys()) {
+      RETURN_IF_ERROR(core.runtime().engine().key_value().Put(StartMarkOf(key), "", std::nullopt,
+                                                              Deadline::After(kReactionTimeout)));
+    }
+    return absl::OkStatus();
   }
 
   absl::Status Send(const std::vector<Record>& events, Term& term) const {
@@ -196,13 +271,46 @@ absl::StatusOr<StoredCheckpoint> CheckpointOfJob(StoreCore& core, const std::str
 
 absl::StatusOr<std::unique_ptr<Job>> StartSubscriber(const std::shared_ptr<StoreCore>& core,
                                                      const Subscriber& subscriber) {
+  // Two jobs with one checkpoint would each get only some of the events.
+  std::vector<std::string> names = subscriber.stored.Keys();
+  names.push_back(subscriber.stored.lease);
+  ASSIGN_OR_RETURN(const JobList::Claim claim, core->jobs().ClaimNames(std::move(names)));
   // The leader would do this too, but might skip what the caller writes next.
   if (subscriber.options.starts_at_end) {
     RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
     const auto begin = [&](ViewReader& state) { return subscriber.stored.PutEndUnlessSet(state); };
     RETURN_IF_ERROR(CommitWrite(*core, begin, {}).status());
   }
-  return std::make_unique<LeasedJob>(core, subscriber.stored.lease, true, subscriber);
+  for (const std::string& key : subscriber.stored.Keys()) {
+    core->jobs().NoteStarted(key);
+  }
+  return std::make_unique<LeasedJob>(core, claim, subscriber.stored.lease, true, subscriber);
+}
+
+// Returns the keys of a job's checkpoints that are not stored, and that no process has started
+// with.
+absl::StatusOr<std::vector<std::string>> UnknownKeysOf(StoreCore& core,
+                                                       const StoredCheckpoint& stored) {
+  const Deadline deadline = core.NewDeadline();
+  ASSIGN_OR_RETURN(const Fetched latest, FetchAndWait(core, {core.runtime().main(), deadline}));
+  const TableImage& checkpoints = TableImage::In(*latest.view, CheckpointTable());
+  std::vector<std::string> unknown;
+  for (const std::string& key : stored.Keys()) {
+    if (checkpoints.Find(key) != nullptr || core.jobs().WasStarted(key)) {
+      continue;
+    }
+    ASSIGN_OR_RETURN(const std::optional<Entry> mark,
+                     core.runtime().engine().key_value().Get(StartMarkOf(key), deadline));
+    if (!mark) {
+      unknown.push_back(key);
+    }
+  }
+  return unknown;
+}
+
+absl::Status UnknownJobError(const std::string& key) {
+  return absl::NotFoundError("the store has no job " + key +
+                             "; check its name and streams, or start it first");
 }
 
 }  // namespace
@@ -240,6 +348,10 @@ absl::Status Store::ResetJob(const std::string& name, std::vector<Stream> events
                              const MergedCheckpoint& after) {
   RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
   ASSIGN_OR_RETURN(const auto stored, CheckpointOfJob(*core_, name, std::move(events)));
+  ASSIGN_OR_RETURN(const std::vector<std::string> unknown, UnknownKeysOf(*core_, stored));
+  if (!unknown.empty()) {
+    return UnknownJobError(unknown.front());
+  }
   RETURN_IF_ERROR(Subscribe(stored.streams, after).Next().status());
   const auto reset = [&](ViewReader& state) { return stored.Put(state, after); };
   return CommitWrite(*core_, reset, {}).status();
@@ -248,15 +360,18 @@ absl::Status Store::ResetJob(const std::string& name, std::vector<Stream> events
 absl::Status Store::RemoveJob(const std::string& name, std::vector<Stream> events) {
   RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
   ASSIGN_OR_RETURN(const auto stored, CheckpointOfJob(*core_, name, std::move(events)));
+  ASSIGN_OR_RETURN(const std::vector<std::string> unknown, UnknownKeysOf(*core_, stored));
+  if (unknown.size() == stored.streams.size()) {
+    return UnknownJobError(stored.lease);
+  }
   Changes removals;
-  for (const Stream& stream : stored.streams) {
-    removals.push_back(CheckpointTable().Remove(stored.KeyOf(stream)));
+  for (const std::string& key : stored.Keys()) {
+    RETURN_IF_ERROR(runtime().engine().key_value().Delete(StartMarkOf(key), core_->NewDeadline()));
+    core_->jobs().ForgetStarted(key);
+    removals.push_back(CheckpointTable().Remove(key));
   }
   const auto remove = [&](ViewReader& state) { return state.Decide([&] { return removals; }); };
-  ASSIGN_OR_RETURN(const WriteResult removed, CommitWrite(*core_, remove, {}));
-  if (!removed.has_changes) {
-    return absl::NotFoundError("the job " + stored.lease + " has no checkpoint");
-  }
+  RETURN_IF_ERROR(CommitWrite(*core_, remove, {}).status());
   return ShareJobStatus(runtime().engine().key_value(), stored.lease, absl::OkStatus());
 }
 

@@ -1,12 +1,13 @@
 #include "engine/store/subscription.h"
 
+#include <queue>
+
 #include <absl/strings/str_format.h>
 
 #include "engine/base/guard.h"
-#include "engine/row_damage.h"
 #include "engine/store/call.h"
 #include "engine/store/fetch.h"
-#include "engine/store/table_image.h"
+#include "engine/store/stream_feed.h"
 #include "engine/store/user_code.h"
 
 namespace engine::inline libhalo {
@@ -17,76 +18,6 @@ constexpr Duration kLongestWait = std::chrono::years(100);  // Longer ones overf
 constexpr Duration kAnswerGrace = std::chrono::seconds(1);
 // Calls that wait at the end of their streams catch up together, at multiples of this time.
 constexpr Duration kSharedCatchUpInterval = std::chrono::milliseconds(5);
-constexpr char kHistoryChangedMark[] = "halo/history-changed";
-
-absl::Status HistoryChangedError(const Stream& stream, Checkpoint after) {
-  absl::Status status = absl::AbortedError(
-      absl::StrFormat("the history of %s has changed, or the checkpoint %s is of another stream",
-                      stream.name(), after.ToString()));
-  status.SetPayload(kHistoryChangedMark, absl::Cord());
-  return status;
-}
-
-absl::Status ExplainGap(Journal& journal, const Stream& stream, Position missing,
-                        Deadline deadline) {
-  ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(deadline));
-  const StreamTail& tail = *std::ranges::find(tails, stream.id(), &StreamTail::stream);
-  const std::string record = absl::StrFormat("record %d of %s", Raw(missing), stream.name());
-  if (missing < tail.floor.position) {
-    return absl::OutOfRangeError("compaction has removed " + record +
-                                 "; read the table, and subscribe from Reader::End");
-  }
-  return tail.position < missing ? absl::UnavailableError("the store now ends before " + record)
-                                 : absl::DataLossError(record + " is missing");
-}
-
-// The audit has no TableImage to tell its histories apart, so its pages are not shared.
-absl::StatusOr<std::vector<Record>> ReadRows(StoreCore& core, const View& view,
-                                             const Stream& stream, Position after,
-                                             Deadline deadline) {
-  const Position end = view.Find(stream.id())->position;
-  const std::uint64_t rows = std::min(Raw(end) - Raw(after), kSubscriptionPageRows);
-  if (stream.definition().spec.chained) {
-    return core.runtime().journal().ReadStream(stream.id(), Next(after), static_cast<int>(rows),
-                                               deadline);
-  }
-  const std::uint64_t history =
-      GUARD("library.page-of-history", false) ? 0 : TableImage::In(view, stream).rebuilds;
-  return core.pages().Read({stream.id(), history, Next(after), rows}, end, deadline);
-}
-
-absl::StatusOr<std::vector<Record>> ReadPageOfOne(StoreCore& core, const View& view,
-                                                  const Stream& stream, Checkpoint after,
-                                                  Deadline deadline) {
-  const StreamView& end = *view.Find(stream.id());
-  if (end.position <= after.position()) {
-    if (!GUARD("library.checkpoint-at-end", after == Checkpoint(end.position, end.digest))) {
-      return HistoryChangedError(stream, after);
-    }
-    return std::vector<Record>();
-  }
-  Journal& journal = core.runtime().journal();
-  ASSIGN_OR_RETURN(auto records, ReadRows(core, view, stream, after.position(), deadline));
-  if (records.empty()) {
-    return ExplainGap(journal, stream, Next(after.position()), deadline);
-  }
-  for (const Record& record : records) {
-    if (!GUARD("library.no-gap", record.position == Next(after.position()))) {
-      return ExplainGap(journal, stream, Next(after.position()), deadline);
-    }
-    if (!GUARD("library.page-checksum", record.checksum == RowChecksum(record))) {
-      return Damage(record, "the checksum does not match the row");
-    }
-    const Digest expected = ChainDigest(after.digest(), record.checksum);
-    if (!GUARD("library.checkpoint-digest", record.digest == expected)) {
-      return &record == &records.front()
-                 ? HistoryChangedError(stream, after)
-                 : Damage(record, "the digest does not continue the rows before");
-    }
-    after = Checkpoint::After(record);
-  }
-  return records;
-}
 
 // One call of Next reads, waits for a change if there was nothing, and reads again.
 struct NextPage {
@@ -112,10 +43,12 @@ struct NextPage {
       request.deadline =
           request.deadline.EarlierOf(Deadline::After(until.Remaining() + kAnswerGrace));
     }
-    // A subscriber that is behind this process needs no catch-up, unless its read fails.
+    // A subscriber that is behind this process needs no catch-up, unless its read fails. That of a
+    // StateTable does, because another process may have purged the records that the cache has.
     const StreamId first = streams[0].id();
-    request.tries_last_view = streams.size() == 1 && after.Of(first).position() <
-                                                         request.lane.Last()->Find(first)->position;
+    request.tries_last_view =
+        streams.size() == 1 && GUARD("library.purge-seen", streams[0].definition().holds_events) &&
+        after.Of(first).position() < request.lane.Last()->Find(first)->position;
     request.read_records = [*this, deadline = request.deadline](const View& view) {
       return ReadPage(core, view, streams, after, deadline);
     };
@@ -159,10 +92,6 @@ absl::Status CheckNext(const StoreCore& core, std::vector<Stream>& streams,
 
 }  // namespace
 
-bool IsHistoryChanged(const absl::Status& status) {
-  return status.GetPayload(kHistoryChangedMark).has_value();
-}
-
 MergedCheckpoint CheckpointOfOne(const Stream& stream, Checkpoint after) {
   MergedCheckpoint merged;
   merged.Set(stream.id(), after);
@@ -190,35 +119,38 @@ absl::Status CheckSubscribed(const StoreCore& core, std::vector<Stream>& streams
 absl::StatusOr<std::vector<Record>> ReadPage(StoreCore& core, const View& view,
                                              const std::vector<Stream>& streams,
                                              const MergedCheckpoint& after, Deadline deadline) {
-  if (streams.size() == 1) {
-    return ReadPageOfOne(core, view, streams[0], after.Of(streams[0].id()), deadline);
-  }
-  std::vector<Record> merged;
-  // What follows a stream's page is unknown, so nothing after the end of that page can be given.
-  std::map<StreamId, Position> cut_off;
-  for (const Stream& stream : streams) {
-    ASSIGN_OR_RETURN(std::vector<Record> page,
-                     ReadPageOfOne(core, view, stream, after.Of(stream.id()), deadline));
-    const StreamView& end = *view.Find(stream.id());
-    if (!page.empty() &&
-        GUARD_AGAINST("library.merge-horizon", page.back().position < end.position)) {
-      cut_off[stream.id()] = page.back().position;
-    } else if (!page.empty() && page.back().position == end.position &&
-               page.back().digest != end.digest) {
-      return absl::UnavailableError("the store's history changed while its records were read");
+  std::vector<StreamFeed> feeds;
+  feeds.reserve(streams.size());
+  // It has the transaction of each feed's next record, and the feed's index.
+  using Head = std::pair<Tx, std::size_t>;
+  std::priority_queue<Head, std::vector<Head>, std::greater<>> heads;
+  const auto enqueue = [&](std::size_t feed) -> absl::Status {
+    ASSIGN_OR_RETURN(const Record* next, feeds[feed].Peek(deadline));
+    if (next != nullptr) {
+      heads.emplace(GUARD_AGAINST("library.merge-order", true) ? next->tx : Tx(), feed);
     }
-    std::ranges::move(page, std::back_inserter(merged));
+    return absl::OkStatus();
+  };
+  std::uint64_t behind = 0;
+  for (const Stream& stream : streams) {
+    const Checkpoint place = after.Of(stream.id());
+    feeds.emplace_back(core, view, stream, place, streams.size());
+    RETURN_IF_ERROR(enqueue(feeds.size() - 1));
+    behind += Raw(view.Find(stream.id())->position) - Raw(place.position());
   }
-  if (GUARD_AGAINST("library.merge-order", true)) {
-    std::ranges::stable_sort(merged, {}, &Record::tx);
+  std::vector<Record> page;
+  page.reserve(std::min(behind, kSubscriptionPageRows));
+  for (std::size_t bytes = 0; !heads.empty();) {
+    const std::size_t feed = heads.top().second;
+    heads.pop();
+    const Record& record = page.emplace_back(feeds[feed].Take());
+    bytes += RowCost(record.key.size(), record.payload.size());
+    if (page.size() == kSubscriptionPageRows || bytes >= kNewsPageBytes) {
+      break;
+    }
+    RETURN_IF_ERROR(enqueue(feed));
   }
-  const auto last = std::ranges::find_if(merged, [&cut_off](const Record& record) {
-    const auto found = cut_off.find(record.stream);
-    return found != cut_off.end() && found->second == record.position;
-  });
-  const auto known = static_cast<std::uint64_t>(last - merged.begin()) + 1;
-  merged.resize(std::min<std::uint64_t>({merged.size(), known, kSubscriptionPageRows}));
-  return merged;
+  return page;
 }
 
 Subscription Store::Subscribe(const Stream& stream, Checkpoint after) {

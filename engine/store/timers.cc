@@ -1,19 +1,25 @@
 #include "engine/store/timers.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace engine::inline libhalo {
 
-void Timers::Add(Key key, Task task, Condition sooner) {
+void Timers::Add(Key key, Task task, std::vector<Condition> sooner) {
   {
     const MutexLock lock(mutex_);
     if (!is_stopped_) {
-      if (sooner && sooner()) {
+      if (std::ranges::any_of(sooner, [](const Condition& one) { return one.holds(); })) {
         key.when = Deadline::After({});
-      } else if (sooner) {
-        conditions_.emplace(key, std::move(sooner));
+        sooner.clear();
       }
-      tasks_.emplace(key, std::move(task));
+      Waiting& waiting = tasks_.emplace(key, Waiting{std::move(task)}).first->second;
+      for (Condition& condition : sooner) {
+        SharedCondition& shared = conditions_[condition.name];
+        shared.holds = std::move(condition.holds);
+        shared.tasks.insert(key);
+        waiting.conditions.push_back(condition.name);
+      }
       if (!std::exchange(has_thread_, true)) {
         thread_ = Thread("store-timers", [this] { RunUntilStopped(); });
       } else if (key.when < wakes_at_) {
@@ -25,11 +31,25 @@ void Timers::Add(Key key, Task task, Condition sooner) {
   task();
 }
 
+Timers::Task Timers::Remove(Key key) {
+  auto removed = tasks_.extract(key);
+  if (removed.empty()) {
+    return nullptr;
+  }
+  for (const Condition::Name& name : removed.mapped().conditions) {
+    std::set<Key>& sharers = conditions_[name].tasks;
+    sharers.erase(key);
+    if (sharers.empty()) {
+      conditions_.erase(name);
+    }
+  }
+  return std::move(removed.mapped().task);
+}
+
 void Timers::Cancel(Key key) {
-  decltype(tasks_)::node_type cancelled;  // It is destroyed without the mutex.
+  Task cancelled;  // It is destroyed without the mutex.
   const MutexLock lock(mutex_);
-  cancelled = tasks_.extract(key);
-  conditions_.erase(key);
+  cancelled = Remove(key);
   if (is_stopped_) {
     changed_.SignalAll();
   }
@@ -37,29 +57,29 @@ void Timers::Cancel(Key key) {
 
 void Timers::CheckConditions() {
   const MutexLock lock(mutex_);
-  for (auto entry = conditions_.begin(); entry != conditions_.end();) {
-    if (!is_stopped_ && !entry->second()) {
-      ++entry;
-      continue;
+  std::set<Key> due;
+  for (const auto& [name, condition] : conditions_) {
+    if (is_stopped_ || condition.holds()) {
+      due.insert(condition.tasks.begin(), condition.tasks.end());
     }
-    auto due = tasks_.extract(entry->first);
-    due.key().when = Deadline::After({});
-    tasks_.insert(std::move(due));
-    entry = conditions_.erase(entry);
+  }
+  for (const Key& key : due) {
+    Waiting waiting{Remove(key)};
+    tasks_.emplace(Key{Deadline::After({}), key.serial}, std::move(waiting));
     changed_.SignalAll();
   }
 }
 
-bool Timers::has_conditions() const {
+std::size_t Timers::conditions() const {
   const MutexLock lock(mutex_);
-  return !conditions_.empty();
+  return conditions_.size();
 }
 
 void Timers::Stop(Duration grace) {
   const Deadline end = Deadline::After(grace);
   is_stopped_ = true;
   CheckConditions();
-  std::map<Key, Task> rest;
+  std::map<Key, Waiting> rest;
   {
     const MutexLock lock(mutex_);
     while (!tasks_.empty() && changed_.WaitUntil(mutex_, end)) {
@@ -67,8 +87,8 @@ void Timers::Stop(Duration grace) {
     rest.swap(tasks_);
     changed_.SignalAll();
   }
-  for (auto& [key, task] : rest) {
-    task();
+  for (auto& [key, waiting] : rest) {
+    waiting.task();
   }
 }
 
@@ -85,8 +105,7 @@ void Timers::RunUntilStopped() {
         wakes_at_ = tasks_.empty() ? Deadline::Infinite() : tasks_.begin()->first.when;
         changed_.WaitUntil(mutex_, wakes_at_);
       }
-      conditions_.erase(tasks_.begin()->first);
-      task = std::move(tasks_.extract(tasks_.begin()).mapped());
+      task = Remove(tasks_.begin()->first);
     }
     task();
   }

@@ -1,10 +1,13 @@
-// Timers runs short tasks at their time, or as soon as their condition holds.
+// Timers runs short tasks at their time, or as soon as one of their conditions holds.
 
 #pragma once
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <set>
+#include <vector>
 
 #include <absl/functional/any_invocable.h>
 
@@ -17,8 +20,19 @@ namespace engine::inline libhalo {
 class Timers {
  public:
   using Task = absl::AnyInvocable<void()>;
-  // It must not call this object.
-  using Condition = std::function<bool()>;
+
+  struct Condition {
+    struct Name {
+      friend auto operator<=>(const Name&, const Name&) = default;
+
+      const void* subject;
+      std::uint64_t part = 0;
+      std::uint64_t value = 0;
+    };
+
+    Name name;                    // Conditions of one name are equal, so only one of them runs.
+    std::function<bool()> holds;  // It must not call this object.
+  };
 
   struct Key {
     Deadline when;
@@ -30,12 +44,14 @@ class Timers {
   Key NewKey(Deadline when) { return {when, ++serials_}; }
 
   // Runs the task once. After Stop, it does so at once and on the calling thread.
-  void Add(Key key, Task task, Condition sooner = {});
+  void Add(Key key, Task task, std::vector<Condition> sooner = {});
   void Cancel(Key key);
 
   // Call this when a condition may have become true.
   void CheckConditions();
-  bool has_conditions() const;
+  // Returns how many conditions that call runs.
+  std::size_t conditions() const;
+  bool has_conditions() const { return conditions() > 0; }
 
   // Takes all conditions for true, waits for up to `grace` until no task is left, and then runs the
   // rest early. A task can tell that by `is_stopped`.
@@ -45,14 +61,25 @@ class Timers {
   void Join() { thread_.Join(); }
 
  private:
+  struct Waiting {
+    Task task;
+    std::vector<Condition::Name> conditions = {};
+  };
+  struct SharedCondition {
+    std::function<bool()> holds;
+    std::set<Key> tasks = {};
+  };
+
+  // Removes a task, and the conditions that no other task has. Returns null if it is not there.
+  Task Remove(Key key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void RunUntilStopped();
 
   std::atomic<std::uint64_t> serials_ = 0;
   std::atomic<bool> is_stopped_ = false;
   mutable Mutex mutex_;
   CondVar changed_;
-  std::map<Key, Task> tasks_ ABSL_GUARDED_BY(mutex_);
-  std::map<Key, Condition> conditions_ ABSL_GUARDED_BY(mutex_);
+  std::map<Key, Waiting> tasks_ ABSL_GUARDED_BY(mutex_);
+  std::map<Condition::Name, SharedCondition> conditions_ ABSL_GUARDED_BY(mutex_);
   Deadline wakes_at_ ABSL_GUARDED_BY(mutex_) = Deadline::Infinite();
   bool has_thread_ ABSL_GUARDED_BY(mutex_) = false;
   Thread thread_;

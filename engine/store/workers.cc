@@ -4,11 +4,15 @@
 #include <utility>
 #include <vector>
 
+#include <absl/cleanup/cleanup.h>
+
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
 
 namespace engine::inline libhalo {
 namespace {
+
+constexpr Duration kChainGrace = std::chrono::milliseconds(500);
 
 // These say which worker this thread is.
 thread_local const void* own_queue = nullptr;
@@ -34,6 +38,7 @@ struct Workers::Queue {
     }
     --idle;
     if (tasks.empty()) {
+      --takers;
       return nullptr;
     }
     absl::AnyInvocable<void()> task = std::move(tasks.front());
@@ -45,10 +50,14 @@ struct Workers::Queue {
   const std::size_t max_threads;
   Mutex mutex;
   CondVar changed;
+  CondVar guest_left;
   std::deque<absl::AnyInvocable<void()>> tasks ABSL_GUARDED_BY(mutex);
   std::vector<Thread> threads ABSL_GUARDED_BY(mutex);
   std::size_t idle ABSL_GUARDED_BY(mutex) = 0;
+  std::size_t takers ABSL_GUARDED_BY(mutex) = 0;  // The calls of RunUntilFinished that will go on.
+  std::size_t guests ABSL_GUARDED_BY(mutex) = 0;  // The threads in RunHere.
   bool is_finished ABSL_GUARDED_BY(mutex) = false;
+  Deadline chains_end ABSL_GUARDED_BY(mutex) = Deadline::Infinite();
 };
 
 Workers::Workers(std::string name, std::size_t max_threads)
@@ -57,11 +66,13 @@ Workers::Workers(std::string name, std::size_t max_threads)
 void Workers::Post(absl::AnyInvocable<void()> task) {
   Queue& queue = *queue_;
   const MutexLock lock(queue.mutex);
-  if (queue.is_finished) {
+  if (queue.is_finished && (queue.takers == 0 || queue.chains_end.HasPassed())) {
     return;
   }
   queue.tasks.push_back(std::move(task));
-  if (queue.tasks.size() > queue.idle && queue.threads.size() < queue.max_threads) {
+  if (!queue.is_finished && queue.tasks.size() > queue.idle &&
+      queue.threads.size() < queue.max_threads) {
+    ++queue.takers;
     queue.threads.emplace_back(queue.name, [shared = queue_, index = queue.threads.size()] {
       own_queue = shared.get();
       own_index = index;
@@ -71,17 +82,50 @@ void Workers::Post(absl::AnyInvocable<void()> task) {
   queue.changed.Signal();
 }
 
+void Workers::RunHere(absl::FunctionRef<void()> task) {
+  const std::shared_ptr<Queue> queue = queue_;
+  {
+    const MutexLock lock(queue->mutex);
+    if (queue->is_finished) {
+      return;
+    }
+    ++queue->guests;
+  }
+  const absl::Cleanup leave = [&queue] {
+    const MutexLock lock(queue->mutex);
+    --queue->guests;
+    queue->guest_left.SignalAll();
+  };
+  task();
+}
+
+void Workers::RunNext() {
+  queue_->Take()();
+}
+
 void Workers::Finish() {
+  Queue& queue = *queue_;
   std::vector<Thread> threads;  // Their destructors join them.
   {
-    const MutexLock lock(queue_->mutex);
-    queue_->is_finished = true;
-    threads.swap(queue_->threads);
+    const MutexLock lock(queue.mutex);
+    queue.is_finished = true;
+    while (queue.guests > 0) {
+      queue.guest_left.Wait(queue.mutex);
+    }
+    threads.swap(queue.threads);
+    if (threads.empty()) {
+      return;
+    }
+    queue.tasks.emplace_back([&queue] {
+      const MutexLock drained(queue.mutex);
+      queue.chains_end = Deadline::After(kChainGrace);
+    });
+    queue.takers += IsOwnThread() ? 1 : 0;
   }
-  queue_->changed.SignalAll();
-  if (IsOwnThread() && !threads.empty()) {
+  queue.changed.SignalAll();
+  if (IsOwnThread()) {
     threads[own_index].Detach();
-    queue_->RunUntilFinished();
+    queue.RunUntilFinished();
   }
 }
 

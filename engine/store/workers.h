@@ -6,6 +6,7 @@
 #include <string>
 
 #include <absl/functional/any_invocable.h>
+#include <absl/functional/function_ref.h>
 
 namespace engine::inline libhalo {
 
@@ -17,10 +18,16 @@ class Workers {
   Workers(const Workers&) = delete;
   Workers& operator=(const Workers&) = delete;
 
-  // Never blocks. Once Finish has been called, it drops the task.
+  // Never blocks. It drops the task if Finish has ended the threads.
   void Post(absl::AnyInvocable<void()> task);
+  // Runs a task on this thread, and makes Finish wait for it. After Finish it drops the task.
+  void RunHere(absl::FunctionRef<void()> task);
+  // Waits for the next task, and runs it. REQUIRES: IsOwnThread, and Finish has not been called.
+  void RunNext();
 
-  // Returns when all tasks have run, except the one that calls it.
+  // Returns when all tasks have run, except the one that calls it. That includes the tasks that
+  // they post. A chain of such tasks may be endless, so it is cut off half a second after the tasks
+  // that were waiting.
   void Finish();
 
   bool IsOwnThread() const;

@@ -99,6 +99,27 @@ TEST(LibraryCallbackTest, CallbackMayDestroyTheStore) {
   EXPECT_EQ(answers.Count(StatusCode::kCancelled), 1);
 }
 
+TEST(LibraryCallbackTest, CallsThatBeginWhileACallbackDestroysTheStoreGetTheirCallbacks) {
+  Answers answers;
+  auto store = Store::Open(":memory:", {kAccounts, kNotes}).value();
+  Store& open = *store;
+  open.NextAsync(kNotes, {}, std::chrono::hours(1), [&](const auto& /*result*/) {
+    open.WriteAsync(Deposit, {}, answers.NewCallback());
+    open.ReadAsync([](const Reader&) {}, answers.NewCallback());
+  });
+  std::atomic<bool> has_returned = false;
+  std::atomic<bool> is_destroyed = false;
+  open.WriteAsync(Deposit, {}, [&, store = std::move(store)](const auto& /*result*/) mutable {
+    support::WaitFor([&] { return has_returned.load(); }, support::Soon());
+    store.reset();
+    is_destroyed = true;
+  });
+  has_returned = true;
+  ASSERT_TRUE(support::WaitFor([&] { return is_destroyed.load(); }, support::Soon()));
+  EXPECT_TRUE(answers.HasAll());
+  EXPECT_EQ(answers.Count(StatusCode::kCancelled), 2);
+}
+
 TEST_F(LibraryTest, TheWritesOfTenantsTakeTurns) {
   engine->holds_writes = true;
   Answers answers;

@@ -126,8 +126,9 @@ TEST_F(LibraryTest, ReactionIgnoresEventsThatARestoreHasTaken) {
 
 TEST_F(LibraryTest, ReactionRepeatsWhatARestoreHasTaken) {
   Book("a", {1, 10});
+  // `store` must not have the second event in its cache.
   auto job =
-      store->SubscribeAsLeader("totals", kAccounts, [](const auto& state, const auto& event) {
+      OpenPeer()->SubscribeAsLeader("totals", kAccounts, [](const auto& state, const auto& event) {
         return NumberIn(event) == 1 ? AddToTotal(state, event) : absl::AbortedError("later");
       });
   ASSERT_EQ(AwaitTotal(*store, 1), 1);
@@ -216,6 +217,75 @@ TEST_F(LibraryTest, APageDoesNotOverwriteAResetThatCameWhileItWasSent) {
     return mailbox.Sender()(events, term);
   });
   EXPECT_THAT(mailbox.Await(5), ElementsAre(1, 2, 3, 2, 3));
+}
+
+TEST_F(LibraryTest, AJobDropsTheRestOfItsPageAfterARestore) {
+  Book("a", {1, 10});
+  const auto react = [](const Reader& state, const Record& event) {
+    return NumberIn(event) == 10 ? absl::AbortedError("never") : AddToTotal(state, event);
+  };
+  const auto job = store->SubscribeAsLeader("totals", kAccounts, react).value();
+  ASSERT_TRUE(support::WaitFor([&] { return !job->status().ok(); }, support::Soon()));
+  Sql("delete from halo_journal where stream_id = 1 and position = 2");
+  RestoreTo(1000);
+  Book("a", {100});
+  EXPECT_EQ(AwaitTotal(*store, 2), 101);
+}
+
+TEST_F(LibraryTest, ASecondJobWithTheSameLeaseOrCheckpointIsRefusedUntilTheFirstIsDestroyed) {
+  Mailbox mailbox;
+  const auto lead = [](Term& /*term*/) { return absl::OkStatus(); };
+  const std::vector<std::function<absl::StatusOr<std::unique_ptr<Job>>()>> starts = {
+      [&] { return store->RunOutbox("mail", kAccounts, mailbox.Sender()); },
+      [&] { return store->SubscribeAsLeader("mail", kAccounts, AddToTotal); },
+      [&] { return store->RunOutbox("mail", {kNotes, kAccounts}, mailbox.Sender()); },
+      [&] { return store->RunAsLeader("mail/accounts", lead); }};
+  for (const auto& first : starts) {
+    ASSERT_OK_AND_ASSIGN(const auto job, first());
+    for (const auto& second : starts) {
+      EXPECT_THAT(second().status(), StatusIs(StatusCode::kAlreadyExists, HasSubstr("mail/acc")));
+    }
+    EXPECT_OK(store->RunOutbox("other", kAccounts, mailbox.Sender()));
+  }
+}
+
+TEST_F(LibraryTest, ARefusedJobDoesNotMoveTheFirstToTheEnd) {
+  Book("a", {1});
+  Mailbox mailbox;
+  mailbox.is_away = true;
+  const auto job = store->RunOutbox("mail", kAccounts, mailbox.Sender()).value();
+  EXPECT_FALSE(store->RunOutbox("mail", kAccounts, mailbox.Sender(), {.starts_at_end = true}).ok());
+  EXPECT_EQ(store->Health().jobs.at(0).lag, 1U);
+}
+
+TEST_F(LibraryTest, OnlyAJobThatSomeProcessHasStartedCanBeReset) {
+  Book("a", {1, 2});
+  const Checkpoint after_first = Checkpoint::After(store->History(kAccounts, "a").value().front());
+  const auto peer = OpenPeer();
+  Mailbox mailbox;
+  mailbox.is_away = true;
+  auto job = store->RunOutbox("mail", kAccounts, mailbox.Sender()).value();
+  ASSERT_TRUE(support::WaitFor([&] { return !job->status().ok(); }, support::Soon()));
+  job.reset();
+  EXPECT_THAT(store->ResetJob("mial", kAccounts),
+              StatusIs(StatusCode::kNotFound, HasSubstr("mial/accounts")));
+  EXPECT_THAT(peer->ResetJob("mail", {kAccounts, kNotes}),
+              StatusIs(StatusCode::kNotFound, HasSubstr("mail/notes")));
+  EXPECT_EQ(
+      support::SqlValue(url, "select count(*) from halo_journal where stream_id = 1000001").value(),
+      "0");
+  EXPECT_OK(peer->ResetJob("mail", kAccounts, after_first));
+  ASSERT_OK(store->RemoveJob("mail", {kAccounts}));
+  for (Store* asked : {store.get(), peer.get()}) {
+    EXPECT_THAT(asked->ResetJob("mail", kAccounts), StatusIs(StatusCode::kNotFound));
+  }
+}
+
+TEST_F(LibraryTest, AJobThatHasNeverLedCanBeResetByItsOwnProcess) {
+  ASSERT_OK(engine->leases().Acquire("mail/accounts", "other", options.lease_ttl, support::Soon()));
+  Mailbox mailbox;
+  ASSERT_OK(store->RunOutbox("mail", kAccounts, mailbox.Sender()));
+  EXPECT_OK(store->ResetJob("mail", kAccounts));
 }
 
 }  // namespace

@@ -26,9 +26,13 @@ class PageCacheTest : public testing::Test {
   }
   void TearDown() override { readers.Finish(); }
 
-  absl::StatusOr<std::vector<Record>> Read(std::uint64_t from, std::uint64_t rows,
-                                           Deadline deadline = support::Soon()) {
-    return cache.Read({kNotes.id(), 0, Position{from}, rows}, Position{kRows}, deadline);
+  // Takes all of the page, as a subscriber of one stream does.
+  absl::StatusOr<JournalPagePtr> Read(std::uint64_t from, std::uint64_t last,
+                                      Deadline deadline = support::Soon()) {
+    ASSIGN_OR_RETURN(JournalPagePtr page,
+                     cache.Read({kNotes.id(), Position{from}, Position{last}}, deadline));
+    page->is_used_up = true;
+    return page;
   }
 
   const std::unique_ptr<Engine> backend = memory::Open({kNotes.definition().spec});
@@ -43,20 +47,21 @@ class PageCacheTest : public testing::Test {
 TEST_F(PageCacheTest, AHundredSubscribersShareOneReadForASecond) {
   std::vector<Thread> subscribers(100);
   for (Thread& subscriber : subscribers) {
-    subscriber = Thread("subscriber", [this] { EXPECT_EQ(Read(kRows, 1).value().size(), 1U); });
+    subscriber =
+        Thread("subscriber", [this] { EXPECT_EQ(Read(kRows, kRows).value()->records.size(), 1U); });
   }
   subscribers.clear();
   EXPECT_EQ(reads, 1);
   clock.Advance(std::chrono::seconds(1));
-  ASSERT_OK(Read(kRows, 1));
+  ASSERT_OK(Read(kRows, kRows));
   EXPECT_EQ(reads, 2);
 }
 
 TEST_F(PageCacheTest, ReadsTwoWholePagesAheadAndEachPageOnce) {
-  ASSERT_OK(Read(1, 1000));
+  ASSERT_OK(Read(1, kRows));
   ASSERT_TRUE(support::WaitFor([this] { return reads == 3; }, support::Soon()));
   for (const std::uint64_t from : {1001, 2001, 3001}) {
-    EXPECT_EQ(Read(from, 1000).value().front().position, Position{from});
+    EXPECT_EQ(Read(from, kRows).value()->records.front().position, Position{from});
   }
   readers.Finish();
   EXPECT_EQ(reads, 4);
@@ -71,14 +76,36 @@ TEST_F(PageCacheTest, ASubscriberWaitsForAnothersReadOnlyUntilItsOwnDeadline) {
   EXPECT_EQ(reads, 1);
 }
 
-TEST_F(PageCacheTest, KeepsNoEmptyPageAndAtMostSixteen) {
+TEST_F(PageCacheTest, KeepsNoEmptyPageAndOnlyAFewUsedOnes) {
   for (int twice = 0; twice < 2; ++twice) {
-    EXPECT_THAT(Read(kRows + 1, 1).value(), ElementsAre());
-    for (std::uint64_t from = 1; from <= 17; ++from) {
-      ASSERT_OK(Read(from, 1));
+    EXPECT_THAT(Read(kRows + 1, kRows + 1).value()->records, ElementsAre());
+    for (std::uint64_t from = 1; from <= 18; ++from) {
+      ASSERT_OK(Read(from, from));
     }
   }
-  EXPECT_EQ(reads, 2 * 18);
+  EXPECT_EQ(reads, 2 * 19);
+}
+
+TEST_F(PageCacheTest, KeepsTheUnreadRestOfAPageForAMinute) {
+  for (const std::uint64_t from : {1, 5, 9}) {
+    const auto page = cache.Read({kNotes.id(), Position{from}, Position{10}}, support::Soon());
+    EXPECT_EQ(page.value()->From(Position{from}).size(), 11 - from);
+    EXPECT_EQ(reads, from < 9 ? 1 : 2);
+    clock.Advance(std::chrono::seconds(30));
+  }
+}
+
+TEST_F(PageCacheTest, DropsTheLeastRecentlyUsedOfTheUnreadPagesBeyond32MiB) {
+  const Payload large(std::string(kMaxRecordBytes - RowCost(0, 0), 'x'));
+  journal.hooks.on_rows = [&](std::vector<Record>& rows) { rows[0].payload = large; };
+  std::vector<std::weak_ptr<const JournalPage>> pages;
+  for (std::uint64_t from = 1; from <= 40; ++from) {
+    pages.push_back(
+        cache.Read({kNotes.id(), Position{from}, Position{from}}, support::Soon()).value());
+  }
+  for (std::size_t i = 0; i < pages.size(); ++i) {
+    EXPECT_EQ(pages[i].expired(), i < 8) << i;
+  }
 }
 
 }  // namespace

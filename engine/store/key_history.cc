@@ -1,0 +1,142 @@
+#include "engine/store/key_history.h"
+
+#include "engine/base/guard.h"
+#include "engine/row_damage.h"
+#include "engine/store/call.h"
+#include "engine/store/past.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+constexpr std::size_t kHistoryPageRows = 1000;
+// On its way back, VisitAsOf keeps this much of the events, so it reads a short history only once.
+constexpr std::size_t kKeptHistoryBytes = std::size_t{8} << 20;
+
+// The events of one page that a point includes.
+struct HistoryPart {
+  Checkpoint newest;
+  std::size_t count;
+  std::vector<Record> kept;  // It is empty if they must be read again.
+};
+
+absl::Status HistoryMovedError() {
+  return absl::UnavailableError("the key's records changed while they were read");
+}
+
+// Returns a function for KeyHistory::Walk that appends all pages to `records`.
+auto CollectPagesIn(std::vector<Record>& records) {
+  return [&records](std::vector<Record> page) {
+    std::ranges::move(page, std::back_inserter(records));
+    return true;
+  };
+}
+
+void DropAfter(AsOf point, std::vector<Record>& page) {
+  std::erase_if(page, [point](const Record& record) { return !point.Includes(record); });
+}
+
+}  // namespace
+
+absl::StatusOr<std::vector<Record>> KeyHistory::Read(std::size_t limit) const {
+  std::vector<Record> records;
+  RETURN_IF_ERROR(Walk(limit, CollectPagesIn(records)));
+  std::ranges::reverse(records);
+  return records;
+}
+
+absl::Status KeyHistory::VisitAsOf(AsOf point, Visit visit) const {
+  return table_.definition().holds_events ? VisitEventsAsOf(point, visit)
+                                          : VisitStateAsOf(point, visit);
+}
+
+absl::Status KeyHistory::VisitEventsAsOf(AsOf point, Visit visit) const {
+  std::vector<HistoryPart> parts;
+  std::size_t bytes = 0;
+  RETURN_IF_ERROR(Walk(SIZE_MAX, [&](std::vector<Record> page) {
+    DropAfter(point, page);
+    if (!page.empty()) {
+      bytes += CostOf(page);
+      HistoryPart part{Checkpoint::After(page.front()), page.size(), {}};
+      if (bytes <= kKeptHistoryBytes) {
+        part.kept = std::move(page);
+      }
+      parts.push_back(std::move(part));
+    }
+    return true;
+  }));
+  for (; !parts.empty(); parts.pop_back()) {
+    HistoryPart& part = parts.back();
+    if (part.kept.empty()) {
+      RETURN_IF_ERROR(WalkFrom(part.newest, part.count, CollectPagesIn(part.kept)));
+    }
+    if (part.kept.size() != part.count) {
+      return HistoryMovedError();
+    }
+    for (auto event = part.kept.rbegin(); event != part.kept.rend(); ++event) {
+      RETURN_IF_ERROR(cancelled_ ? StoppedError() : visit(*event));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status KeyHistory::VisitStateAsOf(AsOf point, Visit visit) const {
+  std::vector<Record> included;
+  RETURN_IF_ERROR(Walk(SIZE_MAX, [&](std::vector<Record> page) {
+    DropAfter(point, page);
+    included = std::move(page);
+    return included.empty();
+  }));
+  // The key's history ends at its last removal.
+  if (included.empty()) {
+    ASSIGN_OR_RETURN(
+        included, FindPastRecord(core_, table_, std::string(key_), point, deadline_, cancelled_));
+  }
+  return included.empty() ? absl::OkStatus() : visit(included.front());
+}
+
+absl::Status KeyHistory::Walk(std::size_t limit, TakePage take) const {
+  if (row_ == nullptr || limit == 0) {
+    return absl::OkStatus();
+  }
+  std::size_t count = 0;
+  Record oldest;
+  RETURN_IF_ERROR(WalkFrom({row_->position, row_->digest}, limit, [&](std::vector<Record> page) {
+    count += page.size();
+    oldest = page.back();
+    return take(std::move(page));
+  }));
+  const bool is_whole = count == std::min<std::uint64_t>(limit, row_->records);
+  if (table_.definition().holds_events && !GUARD("library.whole-history", is_whole)) {
+    return Damage(oldest, "`previous` does not lead to the key's earlier events");
+  }
+  return absl::OkStatus();
+}
+
+// Each read begins with a known record, whose digest proves its history. From the second read on,
+// that record has been passed on already.
+absl::Status KeyHistory::WalkFrom(Checkpoint newest, std::size_t limit, TakePage take) const {
+  for (std::size_t repeated = 0; !cancelled_; repeated = 1) {
+    const auto wanted = static_cast<int>(std::min(limit + repeated, kHistoryPageRows));
+    ASSIGN_OR_RETURN(std::vector<Record> page,
+                     core_.runtime().journal().ReadKeyHistory(table_.id(), newest.position(),
+                                                              wanted, deadline_));
+    if (page.empty() || !GUARD("library.one-history", Checkpoint::After(page.front()) == newest)) {
+      return HistoryMovedError();
+    }
+    for (const Record& record : page) {
+      if (!GUARD("library.history-checksum", record.checksum == RowChecksum(record))) {
+        return Damage(record, "the checksum does not match the row");
+      }
+    }
+    const bool is_last = page.size() == 1 || page.back().previous == Position::kBeforeFirst;
+    newest = Checkpoint::After(page.back());
+    page.erase(page.begin(), page.begin() + static_cast<std::ptrdiff_t>(repeated));
+    limit -= page.size();
+    if (page.empty() || !take(std::move(page)) || is_last || limit == 0) {
+      return absl::OkStatus();
+    }
+  }
+  return StoppedError();
+}
+
+}  // namespace engine::inline libhalo

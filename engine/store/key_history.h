@@ -1,0 +1,51 @@
+// KeyHistory reads one key's records from the journal. Each record names the one before it, so they
+// come in pages from the newest to the oldest.
+
+#pragma once
+
+#include "engine/store/core.h"
+#include "engine/store/table_image.h"
+
+namespace engine::inline libhalo {
+
+// It is for one thread and one attempt of FetchAndRead, and its arguments must outlive it. Its
+// calls block. They fail as the journal does, and with kCancelled once `cancelled` is set.
+class KeyHistory {
+ public:
+  using Visit = absl::FunctionRef<absl::Status(const Record& record)>;
+
+  KeyHistory(StoreCore& core, const View& view, const Stream& table, std::string_view key,
+             Deadline deadline, const std::atomic<bool>& cancelled)
+      : core_(core),
+        table_(table),
+        key_(key),
+        row_(TableImage::In(view, table).Find(key)),
+        deadline_(deadline),
+        cancelled_(cancelled) {}
+
+  // Works as Store::History.
+  absl::StatusOr<std::vector<Record>> Read(std::size_t limit) const;
+  // Visits the records whose fold is the key's state at `point`, oldest first, until `visit` fails.
+  // It has only a few pages in memory, so it reads a long history twice.
+  absl::Status VisitAsOf(AsOf point, Visit visit) const;
+
+ private:
+  // It gets the newest record first, and returns whether it wants the next page.
+  using TakePage = absl::FunctionRef<bool(std::vector<Record> page)>;
+
+  // Passes on the key's newest `limit` records, and checks that no event is missing.
+  absl::Status Walk(std::size_t limit, TakePage take) const;
+  // Passes on up to `limit` records from the one that `newest` lies after.
+  absl::Status WalkFrom(Checkpoint newest, std::size_t limit, TakePage take) const;
+  absl::Status VisitEventsAsOf(AsOf point, Visit visit) const;
+  absl::Status VisitStateAsOf(AsOf point, Visit visit) const;
+
+  StoreCore& core_;
+  const Stream& table_;
+  const std::string_view key_;
+  const TableRow* const row_;  // It is null if the key is missing.
+  const Deadline deadline_;
+  const std::atomic<bool>& cancelled_;
+};
+
+}  // namespace engine::inline libhalo
