@@ -3,7 +3,7 @@
 //
 // Each function takes a completion token last, and returns an awaitable without one. The handler
 // runs exactly once, on its own executor, which has work until then. Stop the store before you
-// destroy the executor's context, and keep the Store until its operations have completed.
+// destroy the executor's context.
 //
 // Asio's cancellation of any type ends Read and Next with kCancelled. The other operations go on,
 // because they may change the store. They end with their timeout or with Store::Stop.
@@ -13,11 +13,9 @@
 
 #pragma once
 
-#include <algorithm>
-#include <map>
 #include <memory>
 #include <optional>
-#include <string>
+#include <stop_token>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -29,7 +27,6 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "engine/base/mutex.h"
 #include "engine/store.h"
 
 // These work in a coroutine as HALO_RETURN_IF_ERROR and HALO_ASSIGN_OR_RETURN do in a function.
@@ -55,6 +52,21 @@ using Awaitable = boost::asio::use_awaitable_t<>;
 // A default argument `{}` would meet the fault of g++ 12.2.
 inline const WriteOptions kNoOptions;
 
+// Returns a token that is stopped when the slot is cancelled.
+template <class Slot>
+std::stop_token StopTokenOf(Slot slot) {
+  if (!slot.is_connected()) {
+    return {};
+  }
+  const std::stop_source source;
+  slot.assign([source](boost::asio::cancellation_type type) {
+    if (type != boost::asio::cancellation_type::none) {
+      source.request_stop();
+    }
+  });
+  return source.get_token();
+}
+
 // `start` gets a callback, which any thread may call with the result, and the handler's
 // cancellation slot.
 template <class Result, class Start, class Token>
@@ -72,115 +84,6 @@ auto Initiate(Start start, Token& token) {
   };
   return boost::asio::async_initiate<Token, void(Result)>(initiation, token, std::move(start));
 }
-
-// An operation that can complete before its call of the store has ended. Thread-safe.
-//
-// The store cannot withdraw a call, so a cancelled one still counts towards max_calls. The next
-// operation that asks the same question therefore waits for the end of that call, and only then
-// makes its own. So a loop that cancels again and again has one call in flight.
-template <class Result>
-class Cancellable : public std::enable_shared_from_this<Cancellable<Result>> {
- public:
-  // It makes the call, whose callback must call End.
-  using Call = absl::AnyInvocable<void(std::shared_ptr<Cancellable>)>;
-
-  // An operation never waits for a call whose `until` is later than its own.
-  Cancellable(const Store& store, std::string question, Deadline until, Call call,
-              Store::Callback<Result> done)
-      : key_({std::addressof(store.runtime()), std::move(question)}, until),
-        call_(std::move(call)),
-        done_(std::move(done)) {}
-
-  template <class Slot>
-  void Start(Slot slot) {
-    if (slot.is_connected()) {
-      slot.assign([weak = this->weak_from_this()](boost::asio::cancellation_type type) {
-        if (const auto self = weak.lock(); self && type != boost::asio::cancellation_type::none) {
-          self->Cancel();
-        }
-      });
-    }
-    if (!slot.is_connected() || !WaitForCancelledCall()) {
-      call_(this->shared_from_this());
-    }
-  }
-
-  // Returns false if the operation was cancelled. Otherwise only End can complete it from now on.
-  bool Claim() {
-    const MutexLock lock(Shared().mutex);
-    is_claimed_ = !is_cancelled_;
-    return is_claimed_;
-  }
-
-  void End(bool is_stopped, Result result) {
-    if (Claim()) {
-      return std::exchange(done_, nullptr)(std::move(result));
-    }
-    const std::shared_ptr<Cancellable> next = TakeNext();
-    if (next != nullptr && is_stopped) {  // The store may be closing, so it gets no further call.
-      next->End(is_stopped, std::move(result));
-    } else if (next != nullptr) {
-      next->call_(next);
-    }
-  }
-
- private:
-  using Key = std::pair<std::pair<const Runtime*, std::string>, Deadline>;
-  using Calls = std::multimap<Key, Cancellable*>;
-  struct Cancelled {
-    Mutex mutex;  // It also guards the changing members of all operations.
-    Calls calls;  // These are in flight, and no operation waits for them.
-  };
-  static Cancelled& Shared() {
-    static auto* const shared = new Cancelled();
-    return *shared;
-  }
-
-  bool WaitForCancelledCall() {
-    const MutexLock lock(Shared().mutex);
-    auto found = Shared().calls.upper_bound(key_);
-    if (found == Shared().calls.begin() || (--found)->first.first != key_.first) {
-      return false;
-    }
-    awaited_ = found->second;
-    awaited_->next_ = this->shared_from_this();
-    Shared().calls.erase(found);
-    return true;
-  }
-
-  void Cancel() {
-    {
-      const MutexLock lock(Shared().mutex);
-      if (is_claimed_ || std::exchange(is_cancelled_, true)) {
-        return;
-      }
-      Cancellable* const in_flight = awaited_ != nullptr ? awaited_ : this;
-      in_flight->next_ = nullptr;
-      in_flight->entry_ = Shared().calls.emplace(in_flight->key_, in_flight);
-    }
-    std::exchange(done_, nullptr)(absl::CancelledError("the operation was cancelled"));
-  }
-
-  std::shared_ptr<Cancellable> TakeNext() {
-    const MutexLock lock(Shared().mutex);
-    if (next_ == nullptr) {
-      Shared().calls.erase(entry_);
-    } else {
-      next_->awaited_ = nullptr;
-    }
-    return std::move(next_);
-  }
-
-  const Key key_;
-  Call call_;
-  Store::Callback<Result> done_;
-  bool is_claimed_ = false;
-  bool is_cancelled_ = false;
-  Cancellable* awaited_ = nullptr;
-  // A cancelled operation whose call is in flight has one of these two.
-  std::shared_ptr<Cancellable> next_;
-  typename Calls::iterator entry_;
-};
 
 }  // namespace internal
 
@@ -206,70 +109,39 @@ auto Execute(Store& store, Function decide, const WriteOptions& options = intern
 
 // `read(const Reader&)` runs on a thread of the store. It returns a value that does not point into
 // the state, a StatusOr of one, or a Status. The operation completes with that or the store's
-// error. `read` never runs after that, so a cancellation is too late once `read` has begun.
+// error. A cancellation is too late once `read` has begun.
 template <class Function, class Token = internal::Awaitable>
 auto Read(Store& store, Function read, Freshness freshness = Freshness::kLatest,
           std::optional<Duration> timeout = std::nullopt, Token token = Token()) {
   using Result = typename OrError<std::invoke_result_t<Function&, const Reader&>>::Type;
-  using Operation = internal::Cancellable<Result>;
   auto start = [&store, read = std::move(read), freshness, timeout](auto done, auto slot) mutable {
-    auto owned = std::make_unique<Function>(std::move(read));
-    auto call = [&store, read = owned.get(), freshness, timeout](std::shared_ptr<Operation> self) {
-      const auto result = std::make_shared<Result>();
-      store.ReadAsync(
-          [self, read, result](const Reader& state) {
-            if (self->Claim()) {
-              *result = (*read)(state);
-            }
-          },
-          [self, result](const absl::Status& status) {
-            self->End(absl::IsCancelled(status), status.ok() ? std::move(*result) : Result(status));
-          },
-          freshness, timeout);
-    };
-    auto end = [owned = std::move(owned), done = std::move(done)](Result result) mutable {
-      owned.reset();
-      done(std::move(result));
-    };
-    const std::string question = "read " + std::to_string(static_cast<int>(freshness)) + " " +
-                                 std::to_string(timeout.value_or(Duration::zero()).count());
-    std::make_shared<Operation>(store, question, Deadline::Infinite(), call, std::move(end))
-        ->Start(slot);
+    const auto result = std::make_shared<Result>();
+    store.ReadAsync(
+        [read = std::move(read), result](const Reader& state) mutable { *result = read(state); },
+        [result, done = std::move(done)](const absl::Status& status) mutable {
+          done(status.ok() ? std::move(*result) : Result(status));
+        },
+        freshness, timeout, internal::StopTokenOf(slot));
   };
   return internal::Initiate<Result>(std::move(start), token);
 }
 
 // These two complete with an absl::StatusOr<std::vector<Record>>, as Store::NextAsync does.
 template <class Token = internal::Awaitable>
-auto Next(Store& store, const std::vector<Stream>& streams, const MergedCheckpoint& after,
-          Duration wait, Token token = Token()) {
-  using Page = absl::StatusOr<std::vector<Record>>;
-  using Operation = internal::Cancellable<Page>;
-  auto start = [&store, streams, after, wait](auto done, auto slot) {
-    const Deadline until = Deadline::After(std::min<Duration>(wait, std::chrono::years(100)));
-    auto call = [&store, streams, after, wait, until](std::shared_ptr<Operation> self) {
-      // A call without a wait would give the database the store's whole timeout.
-      const Duration left = std::min(wait, std::max(until.Remaining(), Duration(1)));
-      store.NextAsync(streams, after, left, [self = std::move(self)](Page page) {
-        const bool is_stopped = absl::IsCancelled(page.status());
-        self->End(is_stopped, std::move(page));
-      });
-    };
-    std::string question = after.ToString();
-    for (const Stream& stream : streams) {
-      question += " " + stream.name();
-    }
-    std::make_shared<Operation>(store, std::move(question), until, std::move(call), std::move(done))
-        ->Start(slot);
-  };
-  return internal::Initiate<Page>(std::move(start), token);
-}
-template <class Token = internal::Awaitable>
 auto Next(Store& store, const Stream& stream, Checkpoint after, Duration wait,
           Token token = Token()) {
-  MergedCheckpoint of_one;
-  of_one.Set(stream.id(), after);
-  return Next(store, std::vector{stream}, of_one, wait, std::move(token));
+  auto start = [&store, stream, after, wait](auto done, auto slot) {
+    store.NextAsync(stream, after, wait, std::move(done), internal::StopTokenOf(slot));
+  };
+  return internal::Initiate<absl::StatusOr<std::vector<Record>>>(std::move(start), token);
+}
+template <class Token = internal::Awaitable>
+auto Next(Store& store, const std::vector<Stream>& streams, const MergedCheckpoint& after,
+          Duration wait, Token token = Token()) {
+  auto start = [&store, streams, after, wait](auto done, auto slot) {
+    store.NextAsync(streams, after, wait, std::move(done), internal::StopTokenOf(slot));
+  };
+  return internal::Initiate<absl::StatusOr<std::vector<Record>>>(std::move(start), token);
 }
 
 // Runs `call()` on the threads of `pool`, an executor or a context, and completes with what it

@@ -16,7 +16,7 @@ namespace engine::inline libhalo {
 class PastStore {
  public:
   // Replays a directory or a Postgres up to `point`, while programs may be using it. It writes
-  // nothing. A stream that the store lacks is empty. Of the options, only `postgres` and
+  // nothing. A stream that the store lacks is empty. Of the options, only `postgres`, `clock` and
   // `stops_only_bad_keys` count.
   //
   // Fails as Store::Open does, and with kNotFound if there is no store.
@@ -29,7 +29,7 @@ class PastStore {
 
   // These work as those of Store, and never block. They fail with kOutOfRange if they use a table
   // that was compacted past the point. Reader::now is time().
-  [[nodiscard]] absl::Status Read(const std::function<void(const Reader& state)>& read) const;
+  [[nodiscard]] absl::Status Read(const ReadFunction& read) const;
   template <class State>
   absl::StatusOr<State> Read(const Table<State>& table, std::string_view key) const {
     State state = State();

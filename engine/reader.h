@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -115,7 +116,7 @@ class Reader {
   virtual std::uint64_t Version(const Stream& table, std::string_view key) const = 0;
   // A subscription from this checkpoint gets exactly the records that this state lacks.
   virtual Checkpoint End(const Stream& stream) const = 0;
-  // Returns the store's clock in a write, and this machine's in a read.
+  // Returns the time by the store's clock (StoreOptions::clock). It is the same at each call.
   virtual Timestamp now() const = 0;
 
  protected:
@@ -144,6 +145,30 @@ class Reader {
   virtual std::size_t CountRange(const Stream& /*of*/, IndexKey /*index_key*/,
                                  std::string_view /*prefix*/) const {
     return 0;
+  }
+};
+
+// The function of a read, which takes `const Reader&`. If it returns a Status or a StatusOr, its
+// error becomes that of the read. Any other result is dropped; Store::Query returns it.
+class ReadFunction : public std::function<absl::Status(const Reader& state)> {
+ public:
+  template <std::invocable<const Reader&> Function>
+  // NOLINTNEXTLINE(google-explicit-constructor): a caller passes a lambda.
+  ReadFunction(Function read)
+      : function([read = std::move(read)](const Reader& state) mutable -> absl::Status {
+          if constexpr (requires { ErrorIn(read(state)); }) {
+            return ErrorIn(read(state));
+          } else {
+            static_cast<void>(read(state));
+            return absl::OkStatus();
+          }
+        }) {}
+
+ private:
+  static absl::Status ErrorIn(const absl::Status& status) { return status; }
+  template <class Value>
+  static absl::Status ErrorIn(const absl::StatusOr<Value>& result) {
+    return result.status();
   }
 };
 

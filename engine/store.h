@@ -18,6 +18,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -68,6 +69,10 @@ struct StoreOptions {
   // If a table's function refuses a stored record, only reads and writes of that record's key fail,
   // with kDataLoss. Otherwise all calls do. No snapshot is saved while a key is stopped.
   bool stops_only_bad_keys = false;
+  // A store has one clock, for its records, Reader::now, AsOf::Ago and its retentions. On Postgres
+  // that is the database's. Otherwise it is this one, such as a test's, or else the machine's. It
+  // must outlive the store. With a backend of your own, give that backend the same clock.
+  const Clock* clock = nullptr;
 };
 
 // A point of the past. It includes the writes that were made up to a time, by the store's clock, or
@@ -78,15 +83,19 @@ class AsOf {
   AsOf(Timestamp time) : time_(time) {}
   AsOf(Tx tx) : tx_(tx) {}
   // NOLINTEND(google-explicit-constructor)
-  static AsOf Ago(Duration age) {
-    return Timestamp{SystemClock().Now().micros - age / std::chrono::microseconds(1)};
-  }
+  // The first call that gets this point, or a copy of it, fixes its time. So all see the same past.
+  static AsOf Ago(Duration age);
 
+  // These two are private to Halo. The second needs a point that the first has returned.
+  AsOf At(Timestamp now) const;
   bool Includes(const Record& record) const { return tx_ ? record.tx <= *tx_ : record.at <= time_; }
 
  private:
+  struct Age;
+
   Timestamp time_ = {};
   std::optional<Tx> tx_;
+  std::shared_ptr<Age> age_;
 };
 
 // The records to commit together, or why the write is refused. An OK status means no changes.
@@ -213,8 +222,8 @@ class Store {
 
   // Runs `read` once, on this thread. By default it sees every write that any process has
   // acknowledged before the call. If the call fails, `read` may have run and seen missing keys, so
-  // discard what it has found. What it returns is ignored.
-  [[nodiscard]] absl::Status Read(const std::function<void(const Reader& state)>& read,
+  // discard what it has found. If `read` returns an error, so does the call.
+  [[nodiscard]] absl::Status Read(const ReadFunction& read,
                                   Freshness freshness = Freshness::kLatest,
                                   std::optional<Duration> timeout = {});
   // Works as Read, but returns what `read` returns, unless the read fails. That is a value that
@@ -227,9 +236,11 @@ class Store {
     const absl::Status status = Read(keep, freshness, timeout);
     return status.ok() ? std::move(result) : decltype(result)(status);
   }
-  // Runs `read` on the thread of the callbacks, just before `done`.
-  void ReadAsync(std::function<void(const Reader& state)> read, Callback<absl::Status> done,
-                 Freshness freshness = Freshness::kLatest, std::optional<Duration> timeout = {});
+  // Runs `read` on the thread of the callbacks, just before `done`. A request to `stop` ends the
+  // call with kCancelled, unless `read` has begun.
+  void ReadAsync(ReadFunction read, Callback<absl::Status> done,
+                 Freshness freshness = Freshness::kLatest, std::optional<Duration> timeout = {},
+                 const std::stop_token& stop = {});
   // Returns one key's state, or State() for a missing key.
   template <class State>
   absl::StatusOr<State> Read(const Table<State>& table, std::string_view key,
@@ -263,12 +274,15 @@ class Store {
   [[nodiscard]] MergedSubscription Subscribe(std::vector<Stream> streams,
                                              MergedCheckpoint after = {});
   // Gets the records that Subscribe(stream, after).Next(wait) would return, but reports an outage
-  // as an error. The next call goes on from Checkpoint::After(records.back()).
+  // as an error. The next call goes on from Checkpoint::After(records.back()). A request to `stop`
+  // ends the call with kCancelled.
   void NextAsync(const Stream& stream, Checkpoint after, Duration wait,
-                 Callback<absl::StatusOr<std::vector<Record>>> done);
+                 Callback<absl::StatusOr<std::vector<Record>>> done,
+                 const std::stop_token& stop = {});
   // The next call goes on from `after`, once that has passed each record.
   void NextAsync(std::vector<Stream> streams, MergedCheckpoint after, Duration wait,
-                 Callback<absl::StatusOr<std::vector<Record>>> done);
+                 Callback<absl::StatusOr<std::vector<Record>>> done,
+                 const std::stop_token& stop = {});
 
   // Runs `lead` on a thread of its own whenever this process wins the lease. It must return soon
   // after the term has ended. Its writes are fenced; other threads must pass `term.fence()`. If it

@@ -42,6 +42,10 @@ absl::StatusOr<postgres::Options> PostgresOptionsOf(const std::string& url,
         "a store is postgresql://..., :memory: or a directory; begin with ./ if its name has a "
         "colon");
   }
+  if (store.clock != nullptr) {
+    return absl::InvalidArgumentError(
+        "a store on Postgres has the database's clock, so leave StoreOptions::clock out");
+  }
   postgres::Options options = store.postgres;
   options.url = url;
   return options;
@@ -49,18 +53,25 @@ absl::StatusOr<postgres::Options> PostgresOptionsOf(const std::string& url,
 
 }  // namespace
 
+StoreOptions WithClockOf(const std::string& where, StoreOptions options) {
+  if (options.clock == nullptr && (where == kInMemory || !IsPostgresAddress(where))) {
+    options.clock = &SystemClock();
+  }
+  return options;
+}
+
 absl::StatusOr<std::shared_ptr<Engine>> OpenBackendAt(const std::string& where,
                                                       const Catalogue& catalogue,
                                                       const StoreOptions& options) {
   if (where == kInMemory) {
-    return memory::Open(catalogue);
+    return memory::Open(catalogue, *options.clock);
   }
   if (!IsPostgresAddress(where)) {
     // If this fails, the store is new, or Open reports the cause.
     if (const auto stored = file::ReadCatalogue(where); stored.ok()) {
       RETURN_IF_ERROR(CheckSameProgram(*stored, catalogue));
     }
-    return file::Open(catalogue, {.dir = where});
+    return file::Open(catalogue, {.dir = where, .clock = options.clock});
   }
   ASSIGN_OR_RETURN(const postgres::Options database, PostgresOptionsOf(where, options));
   ASSIGN_OR_RETURN(const Catalogue stored, postgres::ReadCatalogue(database));

@@ -40,6 +40,10 @@ absl::Status StoppedError() {
   return absl::CancelledError("the store has been stopped");
 }
 
+absl::Status CancelledByCallerError() {
+  return absl::CancelledError("the caller has cancelled the call");
+}
+
 absl::Status CatchOutOfMemory(absl::FunctionRef<absl::Status()> read) {
   try {
     const absl::Status status = read();
@@ -54,8 +58,11 @@ Call::Call(Timers& timers, Deadline deadline, Duration grace)
       deadline_(deadline),
       abandon_key_(timers.NewKey(Deadline::After(deadline.Remaining() + grace))) {}
 
-void Call::Start() {
-  timers_.Add(abandon_key_, [self = shared_from_this()] { self->Abandon(); });
+void Call::Start(const std::stop_token& stop) {
+  const auto end = [self = shared_from_this(), stop] {
+    stop.stop_requested() ? self->End(CancelledByCallerError()) : self->Abandon();
+  };
+  timers_.Add(abandon_key_, end, {}, stop);
   AttemptUnlessStopped();
 }
 

@@ -20,7 +20,8 @@ class Call : public std::enable_shared_from_this<Call> {
   Call(const Call&) = delete;
   Call& operator=(const Call&) = delete;
 
-  void Start();
+  // A request to `stop` ends the call with kCancelled.
+  void Start(const std::stop_token& stop = {});
 
  protected:
   // No attempt begins after `deadline`, and one that is under way is abandoned `grace` later.
@@ -51,6 +52,7 @@ class Call : public std::enable_shared_from_this<Call> {
 };
 
 absl::Status StoppedError();
+absl::Status CancelledByCallerError();
 
 // Returns the status of `read`, or kResourceExhausted if it throws std::bad_alloc or returns an
 // error that IsOutOfMemory.

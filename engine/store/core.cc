@@ -9,6 +9,7 @@ namespace engine::inline libhalo {
 namespace {
 
 constexpr std::size_t kReaderThreads = 8;
+constexpr std::int64_t kHeartbeatLagMicros = 1'000'000;
 // After Stop, calls may go on for this long.
 constexpr Duration kCallsGrace = std::chrono::milliseconds(250);
 
@@ -69,12 +70,23 @@ absl::Status StoreCore::Start(Engine& engine, RuntimeSetup setup) {
   return absl::OkStatus();
 }
 
+// A heartbeat's time is a little old when it arrives, so a record can seem to lie just ahead of it.
+Timestamp StoreCore::Now() {
+  const auto heard = options_.clock == nullptr ? runtime_->roster().heard() : nullptr;
+  if (heard == nullptr) {
+    return (options_.clock == nullptr ? SystemClock() : *options_.clock).Now();
+  }
+  const std::int64_t estimate = heard->pulse.now.micros + (SystemClock().SinceBoot() - heard->at) /
+                                                              std::chrono::microseconds(1);
+  return {std::clamp(runtime_->main().Last()->at.micros, estimate, estimate + kHeartbeatLagMicros)};
+}
+
 Lane& StoreCore::LaneOf(const Stream& stream) {
   return stream.definition().spec.chained ? runtime_->audit() : runtime_->main();
 }
 
 void StoreCore::AfterChange(const std::vector<Stream>& streams, const View& seen, Deadline deadline,
-                            Timers::Task then, const Term* term) {
+                            Timers::Task then, const Term* term, const std::stop_token& stop) {
   // The calls that wait for the same thing share a condition, so a new view checks that only once.
   Lane& lane = LaneOf(streams.front());
   std::vector<Timers::Condition> changes;
@@ -89,7 +101,7 @@ void StoreCore::AfterChange(const std::vector<Stream>& streams, const View& seen
   if (term != nullptr) {
     changes.push_back({{term}, [term] { return !term->valid(); }});
   }
-  timers_.Add(timers_.NewKey(deadline), std::move(then), std::move(changes));
+  timers_.Add(timers_.NewKey(deadline), std::move(then), std::move(changes), stop);
 }
 
 absl::Status CheckHealthy(const View& view) {

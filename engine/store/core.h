@@ -45,12 +45,16 @@ class StoreCore {
     return Deadline::After(timeout.value_or(options_.timeout));
   }
 
+  // Returns the time by the store's clock, without asking the database.
+  Timestamp Now();
+
   Lane& LaneOf(const Stream& stream);
 
   // Runs `then` once a stream's end or health differs from `seen`, `deadline` has passed, `term`
-  // has ended, or the store has stopped. It must not block. REQUIRES: the streams are of one lane.
+  // has ended, or the store or `stop` has stopped. It must not block.
+  // REQUIRES: the streams are of one lane.
   void AfterChange(const std::vector<Stream>& streams, const View& seen, Deadline deadline,
-                   Timers::Task then, const Term* term = nullptr);
+                   Timers::Task then, const Term* term = nullptr, const std::stop_token& stop = {});
 
  private:
   void BeginShutdownOfBackend();

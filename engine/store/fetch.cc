@@ -115,7 +115,8 @@ class LongReadCall final : public Call {
 }  // namespace
 
 void Fetch(StoreCore& core, FetchRequest request, Store::Callback<absl::StatusOr<Fetched>> done) {
-  std::make_shared<FetchCall>(core, std::move(request), std::move(done))->Start();
+  const std::stop_token stop = request.stop;
+  std::make_shared<FetchCall>(core, std::move(request), std::move(done))->Start(stop);
 }
 
 absl::StatusOr<Fetched> FetchAndWait(StoreCore& core, FetchRequest request) {

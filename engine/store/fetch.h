@@ -14,6 +14,7 @@ struct FetchRequest {
   bool tries_last_view = false;
   // Optional. It reads a page on one of StoreCore::readers, and may outlast the call.
   std::function<absl::StatusOr<std::vector<Record>>(const View& view)> read_records = {};
+  std::stop_token stop = {};
 };
 
 struct Fetched {

@@ -64,10 +64,11 @@ std::string ProcessName() {
 absl::StatusOr<std::unique_ptr<Store>> Store::Open(const std::string& where,
                                                    std::vector<Stream> streams,
                                                    const StoreOptions& options) {
+  const StoreOptions with_clock = WithClockOf(where, options);
   const auto open = [&](const Catalogue& catalogue) {
-    return OpenBackendAt(where, catalogue, options);
+    return OpenBackendAt(where, catalogue, with_clock);
   };
-  return Open(open, std::move(streams), options);
+  return Open(open, std::move(streams), with_clock);
 }
 
 absl::StatusOr<std::unique_ptr<Store>> Store::Open(const OpenBackend& open,

@@ -157,6 +157,29 @@ absl::StatusOr<std::vector<Record>> FindPastRecord(StoreCore& core, const Stream
   return newest;
 }
 
+struct AsOf::Age {
+  Duration length = {};
+  Mutex mutex;
+  std::optional<Timestamp> time ABSL_GUARDED_BY(mutex);
+};
+
+AsOf AsOf::Ago(Duration age) {
+  AsOf point = Timestamp();
+  point.age_ = std::make_shared<Age>();
+  point.age_->length = age;
+  return point;
+}
+
+AsOf AsOf::At(Timestamp now) const {
+  if (age_ == nullptr) {
+    return *this;
+  }
+  const MutexLock lock(age_->mutex);
+  age_->time =
+      age_->time.value_or(Timestamp{now.micros - age_->length / std::chrono::microseconds(1)});
+  return *age_->time;
+}
+
 struct PastStore::Replayed {
   absl::Status Replay(AsOf point, Journal& journal, const ReplayOptions& options) {
     ASSIGN_OR_RETURN(view, ReplayAllUntil(journal, declared, point, options));
@@ -174,8 +197,12 @@ absl::StatusOr<PastStore> PastStore::Open(const std::string& where, std::vector<
       Declarations::Make(std::move(streams), {.stops_only_bad_keys = options.stops_only_bad_keys}));
   ASSIGN_OR_RETURN(const auto engine, OpenBackendForReading(where, declared.catalogue(), options));
   const auto replayed = std::make_shared<Replayed>(Replayed{std::move(declared)});
+  // A backend in this process leaves the clock out.
+  ASSIGN_OR_RETURN(const News news, engine->journal().ReadAfter({}, Deadline::Infinite()));
+  const Timestamp now =
+      news.clock.value_or((options.clock == nullptr ? SystemClock() : *options.clock).Now());
   RETURN_IF_ERROR(CatchOutOfMemory([&] {
-    return replayed->Replay(point, engine->journal(), {.deadline = Deadline::Infinite()});
+    return replayed->Replay(point.At(now), engine->journal(), {.deadline = Deadline::Infinite()});
   }));
   return PastStore(replayed);
 }
@@ -187,15 +214,15 @@ absl::StatusOr<PastStore> PastStore::Open(Store& store, AsOf point,
   StoreCore& core = *store.core_;
   const auto replayed = std::make_shared<Replayed>(Replayed{core.declared()});
   const Deadline deadline = core.NewDeadline(timeout);
-  const auto replay = std::bind_front(&Replayed::Replay, replayed, point);
   RETURN_IF_ERROR(FetchAndRead(core, deadline, [&](const View& /*present*/, const auto& has_ended) {
-    return ReplayInTurn(core, deadline, has_ended, replay);
+    return ReplayInTurn(core, deadline, has_ended,
+                        std::bind_front(&Replayed::Replay, replayed, point.At(core.Now())));
   }));
   return PastStore(replayed);
 }
 
-absl::Status PastStore::Read(const std::function<void(const Reader&)>& read) const {
-  return RunRead(ViewReader(replayed_->declared, replayed_->view, time()), read);
+absl::Status PastStore::Read(const ReadFunction& read) const {
+  return RunRead(ViewReader(replayed_->declared, replayed_->view, [this] { return time(); }), read);
 }
 
 Tx PastStore::tx() const {

@@ -1,5 +1,6 @@
 // Store::Read answers from memory. History and ReadAsOf follow a key's records through the journal.
 
+#include "engine/store/call.h"
 #include "engine/store/fetch.h"
 #include "engine/store/key_history.h"
 #include "engine/store/user_code.h"
@@ -13,10 +14,10 @@ absl::Status CheckRead(std::optional<Duration> timeout) {
   return CheckTimeout(timeout);
 }
 
-absl::Status ReadFetched(const StoreCore& core, const std::function<void(const Reader&)>& read,
+absl::Status ReadFetched(StoreCore& core, const ReadFunction& read,
                          const absl::StatusOr<Fetched>& fetched) {
   RETURN_IF_ERROR(fetched.status());
-  return RunRead(ViewReader(core.declared(), *fetched->view), read);
+  return RunRead(ViewReader(core.declared(), *fetched->view, [&core] { return core.Now(); }), read);
 }
 
 absl::Status CheckHasHistory(const StoreCore& core, const Stream& table) {
@@ -28,7 +29,7 @@ absl::Status CheckHasHistory(const StoreCore& core, const Stream& table) {
 
 }  // namespace
 
-absl::Status Store::Read(const std::function<void(const Reader&)>& read, Freshness freshness,
+absl::Status Store::Read(const ReadFunction& read, Freshness freshness,
                          std::optional<Duration> timeout) {
   RETURN_IF_ERROR(CheckRead(timeout));
   return ReadFetched(
@@ -36,16 +37,18 @@ absl::Status Store::Read(const std::function<void(const Reader&)>& read, Freshne
       FetchAndWait(*core_, {runtime().main(), core_->NewDeadline(timeout), freshness}));
 }
 
-void Store::ReadAsync(std::function<void(const Reader&)> read, Callback<absl::Status> done,
-                      Freshness freshness, std::optional<Duration> timeout) {
+void Store::ReadAsync(ReadFunction read, Callback<absl::Status> done, Freshness freshness,
+                      std::optional<Duration> timeout, const std::stop_token& stop) {
   core_->callbacks().Run<Fetched>(
       CheckRead(timeout),
-      [&core = *core_, read = std::move(read),
+      [&core = *core_, read = std::move(read), stop,
        done = std::move(done)](const absl::StatusOr<Fetched>& fetched) mutable {
-        done(ReadFetched(core, read, fetched));
+        done(stop.stop_requested() ? CancelledByCallerError() : ReadFetched(core, read, fetched));
       },
       [&](Callback<absl::StatusOr<Fetched>> end) {
-        Fetch(*core_, {runtime().main(), core_->NewDeadline(timeout), freshness}, std::move(end));
+        FetchRequest request{runtime().main(), core_->NewDeadline(timeout), freshness};
+        request.stop = stop;
+        Fetch(*core_, std::move(request), std::move(end));
       });
 }
 
@@ -84,8 +87,8 @@ absl::StatusOr<Stream::Definition::State> Store::FoldAsOf(const Stream& table, s
   };
   const auto read = [&, &core = *core_](const View& view, const auto& has_ended) {
     row = nullptr;
-    const absl::Status status =
-        KeyHistory(core, view, table, key, deadline, has_ended).VisitAsOf(point, fold);
+    const absl::Status status = KeyHistory(core, view, table, key, deadline, has_ended)
+                                    .VisitAsOf(point.At(core.Now()), fold);
     return refusal.ok() ? status : absl::OkStatus();
   };
   RETURN_IF_ERROR(FetchAndRead(*core_, deadline, read));

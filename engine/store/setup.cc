@@ -61,6 +61,9 @@ RuntimeSetup StoreCore::MakeSetup() {
   RuntimeSetup setup;
   setup.options.max_queue += options_.max_calls;  // Blocking calls keep places of their own.
   setup.committer.lingers = true;
+  if (options_.clock != nullptr) {
+    setup.options.local_clock = options_.clock;
+  }
   setup.options.snapshots.dir = options_.snapshot_dir;
   setup.options.snapshots.saves_first_early = true;  // It has the store's id.
   setup.options.checkpoints = {.enabled = options_.use_checkpoints, .lease = "halo/checkpoint"};

@@ -39,6 +39,7 @@ struct NextPage {
 
   void Read(Done done) const {
     FetchRequest request{core.LaneOf(streams[0]), core.NewDeadline()};
+    request.stop = stop;
     if (has_wait) {
       request.deadline =
           request.deadline.EarlierOf(Deadline::After(until.Remaining() + kAnswerGrace));
@@ -69,15 +70,20 @@ struct NextPage {
   }
 
   void ReadAfterChange(const View& seen, Deadline latest, Done done) const {
-    core.AfterChange(streams, seen, latest, [*this, done = std::move(done)]() mutable {
+    auto then = [*this, done = std::move(done)]() mutable {
+      if (stop.stop_requested()) {
+        return done(CancelledByCallerError());
+      }
       core.timers().is_stopped() ? done(StoppedError()) : Read(std::move(done));
-    });
+    };
+    core.AfterChange(streams, seen, latest, std::move(then), nullptr, stop);
   }
 
   StoreCore& core;
   std::vector<Stream> streams;
   MergedCheckpoint after;
   Duration wait;
+  std::stop_token stop = {};
   bool has_wait = wait > Duration::zero();
   Deadline until = Deadline::After(std::clamp(wait, Duration::zero(), kLongestWait));
 };
@@ -161,15 +167,16 @@ MergedSubscription Store::Subscribe(std::vector<Stream> streams, MergedCheckpoin
   return {core_, std::move(streams), std::move(after)};
 }
 
-void Store::NextAsync(const Stream& stream, Checkpoint after, Duration wait, NextPage::Done done) {
-  NextAsync(std::vector{stream}, CheckpointOfOne(stream, after), wait, std::move(done));
+void Store::NextAsync(const Stream& stream, Checkpoint after, Duration wait, NextPage::Done done,
+                      const std::stop_token& stop) {
+  NextAsync(std::vector{stream}, CheckpointOfOne(stream, after), wait, std::move(done), stop);
 }
 
 void Store::NextAsync(std::vector<Stream> streams, MergedCheckpoint after, Duration wait,
-                      NextPage::Done done) {
+                      NextPage::Done done, const std::stop_token& stop) {
   core_->callbacks().Run<std::vector<Record>>(
       CheckNext(*core_, streams, after), std::move(done), [&](NextPage::Done end) {
-        NextPage{*core_, std::move(streams), std::move(after), wait}.Start(std::move(end));
+        NextPage{*core_, std::move(streams), std::move(after), wait, stop}.Start(std::move(end));
       });
 }
 

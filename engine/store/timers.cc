@@ -1,15 +1,27 @@
 #include "engine/store/timers.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 namespace engine::inline libhalo {
 
-void Timers::Add(Key key, Task task, std::vector<Condition> sooner) {
+void Timers::Add(Key key, Task task, std::vector<Condition> sooner, const std::stop_token& stop) {
+  if (stop.stop_possible()) {
+    const auto hasten = [this, key] {
+      const MutexLock lock(mutex_);
+      MakeDue(key);
+    };
+    // The task owns the registration, because a task is never destroyed under the mutex.
+    task = [task = std::move(task),
+            registration = std::make_unique<std::stop_callback<decltype(hasten)>>(
+                stop, hasten)]() mutable { task(); };
+  }
   {
     const MutexLock lock(mutex_);
     if (!is_stopped_) {
-      if (std::ranges::any_of(sooner, [](const Condition& one) { return one.holds(); })) {
+      if (stop.stop_requested() ||
+          std::ranges::any_of(sooner, [](const Condition& one) { return one.holds(); })) {
         key.when = Deadline::After({});
         sooner.clear();
       }
@@ -64,8 +76,13 @@ void Timers::CheckConditions() {
     }
   }
   for (const Key& key : due) {
-    Waiting waiting{Remove(key)};
-    tasks_.emplace(Key{Deadline::After({}), key.serial}, std::move(waiting));
+    MakeDue(key);
+  }
+}
+
+void Timers::MakeDue(Key key) {
+  if (Task task = Remove(key)) {
+    tasks_.emplace(Key{Deadline::After({}), key.serial}, Waiting{std::move(task)});
     changed_.SignalAll();
   }
 }

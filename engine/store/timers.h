@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <stop_token>
 #include <vector>
 
 #include <absl/functional/any_invocable.h>
@@ -43,8 +44,10 @@ class Timers {
   };
   Key NewKey(Deadline when) { return {when, ++serials_}; }
 
-  // Runs the task once. After Stop, it does so at once and on the calling thread.
-  void Add(Key key, Task task, std::vector<Condition> sooner = {});
+  // Runs the task once. A request to `stop` makes it due. After Stop, it runs at once and on the
+  // calling thread.
+  void Add(Key key, Task task, std::vector<Condition> sooner = {},
+           const std::stop_token& stop = {});
   void Cancel(Key key);
 
   // Call this when a condition may have become true.
@@ -72,6 +75,7 @@ class Timers {
 
   // Removes a task, and the conditions that no other task has. Returns null if it is not there.
   Task Remove(Key key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void MakeDue(Key key) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   void RunUntilStopped();
 
   std::atomic<std::uint64_t> serials_ = 0;

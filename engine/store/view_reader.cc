@@ -46,11 +46,8 @@ const TableTree::Snapshots& CommittedRows(const View& view, const Place& table) 
 
 }  // namespace
 
-absl::Status RunRead(const ViewReader& state, const std::function<void(const Reader&)>& read) {
-  const absl::Status ran = RunUserCode(AllowedCalls::kReads, [&] {
-    read(state);
-    return absl::OkStatus();
-  });
+absl::Status RunRead(const ViewReader& state, const ReadFunction& read) {
+  const absl::Status ran = RunUserCode(AllowedCalls::kReads, [&] { return read(state); });
   return state.error().ok() ? ran : state.error();
 }
 

@@ -13,15 +13,15 @@ namespace engine::inline libhalo {
 // One thread. The arguments of its constructors must outlive it.
 class ViewReader final : public Reader {
  public:
-  // `now` replaces this machine's clock.
-  ViewReader(const Declarations& declared, const View& view, std::optional<Timestamp> now = {})
-      : declared_(declared), view_(view), now_(now) {}
+  // It calls `clock` at most once, for the first call of `now`.
+  ViewReader(const Declarations& declared, const View& view, std::function<Timestamp()> clock = {})
+      : declared_(declared), view_(view), clock_(std::move(clock)) {}
   ViewReader(const Declarations& declared, const DecideContext& context)
       : declared_(declared), view_(context.view), now_(context.clock), context_(&context) {}
 
   std::uint64_t Version(const Stream& table, std::string_view key) const override;
   Checkpoint End(const Stream& stream) const override;
-  Timestamp now() const override { return now_ ? *now_ : SystemClock().Now(); }
+  Timestamp now() const override { return now_ ? *now_ : now_.emplace(clock_()); }
 
   const View& view() const { return view_; }
   // An accessor cannot fail, so it notes its error here and returns nothing.
@@ -73,7 +73,8 @@ class ViewReader final : public Reader {
 
   const Declarations& declared_;
   const View& view_;
-  const std::optional<Timestamp> now_;
+  const std::function<Timestamp()> clock_;
+  mutable std::optional<Timestamp> now_;
   const DecideContext* const context_ = nullptr;
   mutable absl::Status error_;
   // The keys are facts of the footprint. A null row stands for a removed key.
@@ -86,8 +87,8 @@ class ViewReader final : public Reader {
 // Fails unless this process knows what every row of the table is in its indexes.
 absl::Status CheckIndexesKnown(const TableImage& image);
 
-// Runs the embedder's function, and returns the first error of its reads.
-absl::Status RunRead(const ViewReader& state, const std::function<void(const Reader&)>& read);
+// Runs the embedder's function, and returns the first error of its reads, or else its own.
+absl::Status RunRead(const ViewReader& state, const ReadFunction& read);
 
 // Returns the fact of a row, or of the entry that it has under `index_key`. For a prefix of `key`,
 // it returns a prefix of the fact.

@@ -139,8 +139,8 @@ TEST_F(AsioCancellationTest, TimerEndsNextAnyNumberOfTimesAndTheLastOneGetsItsRe
       const auto first = co_await (asio::Next(*small, notes, start, kLong) ||
                                    timer.async_wait(boost::asio::use_awaitable));
       EXPECT_EQ(first.index(), 1U);
-      if (small->Metrics().find("\nhalo_calls_in_flight 1\n") == std::string::npos) {
-        co_return absl::InternalError("the cancelled calls do not share one place");
+      if (small->Metrics().find("\nhalo_calls_in_flight 0\n") == std::string::npos) {
+        co_return absl::InternalError("the cancelled call is still in flight");
       }
     }
     boost::asio::post(loop, [&] { WriteNote(); });
@@ -151,46 +151,27 @@ TEST_F(AsioCancellationTest, TimerEndsNextAnyNumberOfTimesAndTheLastOneGetsItsRe
   EXPECT_OK(Run(body()));
 }
 
-TEST_F(AsioCancellationTest, CancelledNextHoldsBackNoShorterWaitAndNoOtherStream) {
-  WriteNote();
-  asio::Next(*small, counts, Checkpoint(), kLong, Token());
-  Cancel();
-  asio::Next(*small, counts, Checkpoint(), Duration::zero(), Token());
+TEST_F(AsioCancellationTest, CancellationAfterTheEndDoesNothing) {
   asio::Next(*small, std::vector<Stream>{notes}, MergedCheckpoint(), Duration::max(), Token());
-  EXPECT_THAT(TakeEnds(), testing::ElementsAre(StatusIs(StatusCode::kCancelled), absl::OkStatus(),
-                                               absl::OkStatus()));
-  EXPECT_THAT(small->Metrics(), testing::HasSubstr("\nhalo_calls_in_flight 1\n"));
+  Cancel();
+  EXPECT_THAT(TakeEnds(), testing::ElementsAre(StatusIs(StatusCode::kCancelled)));
+  asio::Next(*small, notes, Checkpoint(), Duration::zero(), Token());
+  EXPECT_THAT(TakeEnds(), testing::ElementsAre(absl::OkStatus()));
+  small.reset();
   Cancel();
   EXPECT_THAT(TakeEnds(), testing::IsEmpty());
-}
-
-TEST_F(AsioCancellationTest, ClosingTheStoreEndsANextThatWaitsForItsPlace) {
-  asio::Next(*small, notes, Checkpoint(), kLong, Token());
-  Cancel();
-  asio::Next(*small, notes, Checkpoint(), 2 * kLong, Token());
-  small.reset();
-  const auto is_cancelled = StatusIs(StatusCode::kCancelled);
-  EXPECT_THAT(TakeEnds(), testing::ElementsAre(is_cancelled, is_cancelled));
 }
 
 TEST_F(AsioCancellationTest, FunctionOfACancelledReadNeverRuns) {
   small->ReadAsync([&](const Reader&) { may_go_on.wait(); }, [](const absl::Status&) {},
                    Freshness::kCached);
-  const auto runs = std::make_shared<int>(0);
-  const auto read = [runs](const Reader&) { return ++*runs; };
-  for (int turn = 0; turn < 20; ++turn) {
-    asio::Read(*small, read, Freshness::kLatest, std::nullopt, Token());
-    Cancel();
-  }
-  EXPECT_EQ(runs.use_count(), 2);
-  asio::Read(*small, read, Freshness::kLatest, std::nullopt, Token());
+  int runs = 0;
+  asio::Read(
+      *small, [&](const Reader&) { return ++runs; }, Freshness::kLatest, std::nullopt, Token());
+  Cancel();
   may_go_on.count_down();
-  std::vector<absl::Status> all = TakeEnds();
-  EXPECT_OK(all.back());
-  all.pop_back();
-  EXPECT_THAT(all,
-              testing::AllOf(testing::SizeIs(20), testing::Each(StatusIs(StatusCode::kCancelled))));
-  EXPECT_EQ(*runs, 1);
+  EXPECT_THAT(TakeEnds(), testing::ElementsAre(StatusIs(StatusCode::kCancelled)));
+  EXPECT_EQ(runs, 0);
 }
 
 TEST_F(AsioCancellationTest, ReadWhoseFunctionHasBegunEndsOnlyAfterIt) {

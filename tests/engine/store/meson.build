@@ -20,7 +20,7 @@ generated_headers += flat_test_events
 read_models_test = executable('read_models_test',
   files('flat_test.cc', 'merged_test.cc', 'past_test.cc', 'read_models_faults_test.cc',
         'read_models_property_test.cc', 'read_models_test.cc',
-        'unique_indexes_test.cc', 'write_order_test.cc'),
+        'read_test.cc', 'unique_indexes_test.cc', 'write_order_test.cc'),
   flat_test_events,
   override_options: unoptimised,
   dependencies: [engine_support_dep, flatbuffers_dep, postgres_support_dep, store_dep])

@@ -2,6 +2,7 @@
 
 #include "engine/memory/memory.h"
 #include "engine/store/own_streams.h"
+#include "engine/store/unique_indexes.h"
 #include "engine/store/write.h"
 #include "tests/engine/store/fixture.h"
 
@@ -36,7 +37,7 @@ TEST(TimersTest, AConditionRunsOnceForAllItsTasksAndEachTaskRunsOnce) {
 
 TEST(TimersTest, AWriteChecksAsFewConditionsBesideAThousandWaitersAsBesideOne) {
   const Declarations declared =
-      Declarations::Make({kAccounts, kNotes}, {}, {CheckpointTable()}).value();
+      Declarations::Make({kAccounts, kNotes}, {}, {CheckpointTable(), UniqueIndexTable()}).value();
   Catalogue catalogue = declared.catalogue();
   catalogue.push_back(Store::AuditLog().definition().spec);
   catalogue.push_back({kOwnLineageStream, "halo-lineage"});
