@@ -145,9 +145,16 @@ absl::StatusOr<bool> WatchFilter::Matches(const KeyState& state, const std::stri
   if (reads_conditions_) {
     ASSIGN_OR_RETURN(status, histories_->conditions.ConditionsAt(id, tx));
   }
-  return selection_.search == nullptr ||
-         projections::search::MatchesWith(*selection_.search, *state.resource,
-                                          status.conditions.get());
+  using projections::search::Truth;
+  const Truth truth = selection_.search == nullptr
+                          ? Truth::kTrue
+                          : projections::search::TruthOfSearchWith(
+                                *selection_.search, *state.resource, status.conditions.get());
+  // The watch ends, and its client lists again. That list gets 400 with the same explanation.
+  if (truth == Truth::kAmbiguous) {
+    return absl::OutOfRangeError(projections::search::ExplainAmbiguity(id));
+  }
+  return truth == Truth::kTrue;
 }
 
 absl::Status WatchFilter::JudgeRow(BacklogRow& row) {

@@ -67,7 +67,8 @@ class WatchFilter {
 
   // Gives a verdict to as many of the first rows as one turn allows, which may be none. The rows
   // follow `from`. Runs on thread() and blocks on the store. Fails as ReadBacklog does, and with
-  // kOutOfRange if the rows lie too far back. REQUIRES: the first row is in the view.
+  // kOutOfRange if the rows lie too far back or the search is ambiguous for one. REQUIRES: the
+  // first row is in the view.
   absl::Status Sift(const engine::Cursors& from, std::vector<BacklogRow>& rows);
 
  private:

@@ -60,6 +60,11 @@ std::variant<Problem, projections::ListScope> ScopeOf(const Call& call, const Re
   return list;
 }
 
+Response RefuseAmbiguity(const Request& request, const projections::ListPage& page) {
+  return RefuseRequest(request, ProblemCode::kBadRequest,
+                       projections::search::ExplainAmbiguity(page.ambiguous->id()));
+}
+
 Response ShowPage(const projections::ListPage& page, const StatusesImage& statuses,
                   const ListParams& params, const projections::Registry& registry) {
   Response response;
@@ -138,10 +143,17 @@ ReadAnswer ShowList(const ResourceApi& /*api*/, RouteScope scope, const Call& ca
       GUARD_AGAINST("lists.large-specs", plan->SpecBytes() > kSearchedInPlace)) {
     return [call, view, plan, &all = **statuses, params, &registry](const auto& gone) {
       const auto page = plan->RunWhile([&call, &gone] { return MayGoOn(*call.request, gone); });
-      return page.ok() ? ShowPage(*page, all, *params, registry) : TooLong(*call.request);
+      if (!page.ok()) {
+        return TooLong(*call.request);
+      }
+      return page->ambiguous == nullptr ? ShowPage(*page, all, *params, registry)
+                                        : RefuseAmbiguity(*call.request, *page);
     };
   }
   projections::ListPage page = plan->Run();
+  if (page.ambiguous != nullptr) {
+    return RefuseAmbiguity(*call.request, page);
+  }
   const std::size_t bytes = PayloadBytes(page.items);
   return ShowBySize(bytes, [view, page = std::move(page), &all = **statuses, params, &registry] {
     return ShowPage(page, all, *params, registry);

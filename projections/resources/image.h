@@ -56,6 +56,9 @@ struct ListPage {
   std::vector<const ResourceEntry*> items;
   std::size_t total = 0;  // Of the whole list.
   bool has_more = false;  // There is something behind the page.
+  // The search is ambiguous for this resource (projections/search/evaluate.h). If it is set, the
+  // page must not be shown.
+  const ResourceEntry* ambiguous = nullptr;
 };
 
 // Immutable, so thread-safe; never blocks. Entries live as long as the image.

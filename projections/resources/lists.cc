@@ -93,13 +93,21 @@ std::size_t ListPlan::SpecBytes() const {
   return bytes;
 }
 
-bool ListPlan::Fits(const ResourceEntry& entry) const {
-  return GUARD("tenant.list", scope_.tenant.Sees(entry)) &&
-         GUARD("lists.kind", scope_.kind.empty() || entry.kind() == scope_.kind) &&
-         GUARD("lists.owner", scope_.owner_id.empty() || entry.owner_id() == scope_.owner_id) &&
-         GUARD("lists.reference", scope_.ref_target_id.empty() ||
-                                      RefersTo(entry, scope_.ref_type, scope_.ref_target_id)) &&
-         (candidates_.is_found || !matcher_ || matcher_->Matches(entry, statuses_));
+bool ListPlan::Fits(const ResourceEntry& entry, ListPage& page) const {
+  const bool is_in_scope =
+      GUARD("tenant.list", scope_.tenant.Sees(entry)) &&
+      GUARD("lists.kind", scope_.kind.empty() || entry.kind() == scope_.kind) &&
+      GUARD("lists.owner", scope_.owner_id.empty() || entry.owner_id() == scope_.owner_id) &&
+      GUARD("lists.reference",
+            scope_.ref_target_id.empty() || RefersTo(entry, scope_.ref_type, scope_.ref_target_id));
+  if (!is_in_scope || candidates_.is_found || !matcher_) {
+    return is_in_scope;
+  }
+  const search::Truth truth = matcher_->Judge(entry, statuses_);
+  if (truth == search::Truth::kAmbiguous) {
+    page.ambiguous = &entry;
+  }
+  return truth == search::Truth::kTrue;
 }
 
 ListPage ListPlan::Run() const {
@@ -110,7 +118,7 @@ absl::StatusOr<ListPage> ListPlan::RunWhile(const MayGoOn& may_go_on) const {
   Look look(may_go_on);
   if (IsInOrder() && is_exact_) {
     ListPage page = Cut();
-    if (std::ranges::all_of(page.items, [this](const auto* entry) { return Fits(*entry); })) {
+    if (std::ranges::all_of(page.items, [&](const auto* entry) { return Fits(*entry, page); })) {
       return page;
     }
     // Two marks have one hash.
@@ -170,7 +178,7 @@ ListPage ListPlan::Pick(Look& look) const {
     if (!look.Next()) {
       return false;
     }
-    if (!Fits(entry)) {
+    if (!Fits(entry, page)) {
       return true;
     }
     ++page.total;
@@ -187,7 +195,7 @@ ListPage ListPlan::Sort(Look& look) const {
   ListPage page;
   for (const auto& range : candidates_.ranges) {
     range->Walk(0, range->size(), looks_, [&](const ResourceEntry& entry) {
-      if (look.Next() && Fits(entry)) {
+      if (look.Next() && Fits(entry, page)) {
         ++page.total;
         if (!options_.after || IsBehind(entry, *options_.after, options_.order)) {
           page.items.push_back(&entry);

@@ -48,7 +48,8 @@ class ListPlan {
   class Look;
 
   bool IsInOrder() const;
-  bool Fits(const ResourceEntry& entry) const;
+  // Notes in `page` if the search is ambiguous for `entry`.
+  bool Fits(const ResourceEntry& entry, ListPage& page) const;
   std::size_t FirstOfPage(std::size_t total) const;
   // How many candidates are not behind the place where the page begins. REQUIRES: IsInOrder().
   std::size_t CountBefore(const ListPlace& place) const;

@@ -9,6 +9,8 @@
 #include <utility>
 #include <variant>
 
+#include <absl/strings/str_format.h>
+
 #include "engine/base/text.h"
 #include "projections/search/json_scan.h"
 #include "projections/search/like.h"
@@ -17,7 +19,7 @@
 namespace projections::search {
 namespace {
 
-// What a field of a resource says, as the type that a test compares. Text may be in `scratch`.
+// What a field of a resource says, as the type that a test compares.
 using Cell = std::variant<std::monostate, std::string_view, Decimal, engine::Timestamp>;
 
 std::strong_ordering Compare(const Cell& cell, const Value& value) {
@@ -74,13 +76,24 @@ Cell NumberCell(std::string_view text) {
   return number ? Cell(*std::move(number)) : Cell();
 }
 
-Cell ReadMember(const JsonSlice& member, bool as_number, std::string& scratch) {
-  if (member.kind == JsonKind::kMissing || member.kind == JsonKind::kNull) {
-    return {};
-  }
-  const std::string_view text =
-      member.kind == JsonKind::kString ? TextOf(member, scratch) : member.text;
-  return as_number ? NumberCell(text) : Cell(text);
+bool AsksForOrder(const Test& test) {
+  return test.op == Operator::kLt || test.op == Operator::kLe || test.op == Operator::kGt ||
+         test.op == Operator::kGe || test.op == Operator::kBetween;
+}
+
+bool HasDot(std::string_view text) {
+  return text.find('.') != std::string_view::npos;
+}
+
+bool IsAmbiguousForString(const Test& test, std::string_view stored) {
+  return AsksForOrder(test) && IsOfNumbers(test) && HasDot(stored);
+}
+
+bool IsAmbiguousForNumber(const Test& test) {
+  return AsksForOrder(test) && std::ranges::any_of(test.values, [](const Value& value) {
+           const auto* text = std::get_if<std::string>(&value);
+           return text != nullptr && HasDot(*text);
+         });
 }
 
 class Row {
@@ -89,10 +102,16 @@ class Row {
       const StatusEntry* conditions = nullptr)
       : entry_(entry), statuses_(statuses), conditions_(conditions) {}
 
-  Truth Judge(const Test& test) {
-    Cell cell = Read(test.field, IsOfNumbers(test));
+  Truth Judge(const Test& test) const {
+    if (test.field.kind == FieldKind::kSpec) {
+      return TruthOfMember(test, FindMember(schemas::Text(entry_.table().spec()), test.field.path));
+    }
+    Cell cell = Read(test.field);
     if (const auto* label = std::get_if<std::string_view>(&cell);
         label != nullptr && IsOfNumbers(test)) {
+      if (IsAmbiguousForString(test, *label)) {
+        return Truth::kAmbiguous;
+      }
       cell = NumberCell(*label);
       // A label that is no number differs from every number.
       if (std::holds_alternative<std::monostate>(cell)) {
@@ -103,14 +122,12 @@ class Row {
   }
 
  private:
-  Cell Read(const Field& field, bool as_number) {
+  Cell Read(const Field& field) const {
     switch (field.kind) {
       case FieldKind::kColumn:
         return ReadColumn(field.column);
       case FieldKind::kLabel:
         return ReadLabel(field.name);
-      case FieldKind::kSpec:
-        return ReadSpec(field, as_number);
       default:
         return ReadCondition(field);
     }
@@ -136,11 +153,6 @@ class Row {
   Cell ReadLabel(std::string_view key) const {
     const auto value = LabelOf(entry_, key);
     return value ? Cell(*value) : Cell();
-  }
-
-  Cell ReadSpec(const Field& field, bool as_number) {
-    const std::string_view spec = schemas::Text(entry_.table().spec());
-    return ReadMember(FindMember(spec, field.path), as_number, scratch_);
   }
 
   Cell ReadCondition(const Field& field) const {
@@ -175,7 +187,6 @@ class Row {
   const ResourceEntry& entry_;
   const StatusesImage* statuses_;
   const StatusEntry* conditions_;  // They count if there is no image.
-  std::string scratch_;            // Of the text that is being compared.
 };
 
 }  // namespace
@@ -189,20 +200,36 @@ Truth TruthOfTest(const Test& test, const ResourceEntry& entry, const StatusesIm
 }
 
 Truth TruthOfMember(const Test& test, const JsonSlice& member) {
+  if (member.kind == JsonKind::kMissing || member.kind == JsonKind::kNull) {
+    return TruthOfCell(test, {});
+  }
   std::string scratch;
-  return TruthOfCell(test, ReadMember(member, IsOfNumbers(test), scratch));
+  const bool is_string = member.kind == JsonKind::kString;
+  const std::string_view text = is_string ? TextOf(member, scratch) : member.text;
+  if (is_string ? IsAmbiguousForString(test, text)
+                : member.kind == JsonKind::kNumber && IsAmbiguousForNumber(test)) {
+    return Truth::kAmbiguous;
+  }
+  return TruthOfCell(test, IsOfNumbers(test) ? NumberCell(text) : Cell(text));
 }
 
-bool Matches(const Node& node, const ResourceEntry& entry, const StatusesImage* statuses) {
-  return TruthOfTree(node, [&](const Node& test) {
-           return TruthOfTest(test.test, entry, statuses);
-         }) == Truth::kTrue;
+Truth TruthOfSearch(const Node& node, const ResourceEntry& entry, const StatusesImage* statuses) {
+  return TruthOfTree(node,
+                     [&](const Node& test) { return TruthOfTest(test.test, entry, statuses); });
 }
 
-bool MatchesWith(const Node& node, const ResourceEntry& entry, const StatusEntry* conditions) {
-  return TruthOfTree(node, [&](const Node& test) {
-           return Row(entry, nullptr, conditions).Judge(test.test);
-         }) == Truth::kTrue;
+Truth TruthOfSearchWith(const Node& node, const ResourceEntry& entry,
+                        const StatusEntry* conditions) {
+  return TruthOfTree(
+      node, [&](const Node& test) { return Row(entry, nullptr, conditions).Judge(test.test); });
+}
+
+std::string ExplainAmbiguity(std::string_view id) {
+  return absl::StrFormat(
+      "for the resource %s, the search orders a number and a string with a dot, which could be a "
+      "version or a decimal; store numbers as numbers and compare them without quotes, or list the "
+      "versions with `in`",
+      id);
 }
 
 }  // namespace projections::search

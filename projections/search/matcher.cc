@@ -176,12 +176,11 @@ Truth Matcher::TruthOfSpec(const Part& part, const ResourceEntry& entry) {
   return TruthOfMember(*part.test, ValueAt(SpecOf(entry).substr(member->place)));
 }
 
-bool Matcher::Matches(const ResourceEntry& entry, const StatusesImage* statuses) const {
+Truth Matcher::Judge(const ResourceEntry& entry, const StatusesImage* statuses) const {
   return TruthOfTree(root_, [&](const Part& part) {
-           return part.test->field.kind == FieldKind::kSpec
-                      ? TruthOfSpec(part, entry)
-                      : TruthOfTest(*part.test, entry, statuses);
-         }) == Truth::kTrue;
+    return part.test->field.kind == FieldKind::kSpec ? TruthOfSpec(part, entry)
+                                                     : TruthOfTest(*part.test, entry, statuses);
+  });
 }
 
 }  // namespace projections::search

@@ -1,4 +1,4 @@
-// Matcher: a search, made ready to be held against many resources. Says what Matches
+// Matcher: a search, made ready to be held against many resources. Says what TruthOfSearch
 // (projections/search/evaluate.h) says, and reads of most specs nothing but their outline.
 //
 // Immutable, so thread-safe; never blocks.
@@ -26,7 +26,7 @@ class Matcher {
   Matcher(const Node& search, const SpecPaths& paths);
 
   // `statuses` has the conditions; null: there are none.
-  bool Matches(const ResourceEntry& entry, const StatusesImage* statuses) const;
+  Truth Judge(const ResourceEntry& entry, const StatusesImage* statuses) const;
 
   // What it looks at first; what it looks at at last.
   Reads first() const { return root_.first; }

@@ -41,8 +41,8 @@ void CheckMatcher(const search::Node& node, const std::string& spec) {
   search::SpecPaths paths;
   const auto entry = projections::ResourceEntry::Make(
       record, projections::ResourceIn(record.payload.view()), state.kind, paths);
-  Require(search::Matcher(node, paths).Matches(*entry, nullptr) ==
-              search::Matches(node, *entry, nullptr),
+  Require(search::Matcher(node, paths).Judge(*entry, nullptr) ==
+              search::TruthOfSearch(node, *entry, nullptr),
           "the matcher agrees with the definition of a search");
 }
 

@@ -118,6 +118,27 @@ TEST_P(SearchCases, NumbersOfSpecsAreComparedAsNumbers) {  // 34
   EXPECT_THAT(Found(versions, "spec.release.version between 1 and 10.0"), ElementsAre("v1", "v10"));
 }
 
+TEST_P(SearchCases, ANumberAndAStringWithADotHaveNoOrder) {
+  const std::string channel = Text(MakeChannel(FreshName("dot-")), "id");
+  const std::string versions = "/channels/" + channel + "/versions";
+  const std::string id =
+      MakeWith(versions, "Version", "text", R"({"v":"4.9","w":"4.14.2","n":10})", R"({"v":"4.9"})");
+  MakeWith(versions, "Version", "number", R"({"v":4.1,"tier":"gold"})", "{}");
+  for (const char* search :
+       {"spec.v < 4.16", "spec.v >= 4", "spec.w <= 5", "labels.v > 4.16", "spec.n < '4.16'",
+        "spec.v between 4.1 and 4.16", "not spec.v > 4.16", "spec.v < 4.16 or spec.none = 1",
+        "not (spec.tier = 'gold' and spec.v < 4.16)"}) {
+    const Answer answer = Search(versions, search);
+    ExpectRefused(answer, search);
+    EXPECT_THAT(answer.body, HasSubstr(id));
+  }
+  EXPECT_THAT(Found(versions, "spec.v < 4.16 and name = 'number'"), ElementsAre("number"));
+  EXPECT_THAT(Found(versions, "spec.v < 4.16 and spec.tier = 'gold'"), ElementsAre("number"));
+  EXPECT_THAT(Found(versions, "spec.v < 4.16 or name = 'text'"), ElementsAre("number", "text"));
+  EXPECT_THAT(Found(versions, "spec.v = 4.9 and labels.v in [4.9] and spec.w > '4.1'"),
+              ElementsAre("text"));
+}
+
 TEST_P(SearchCases, AllPartsOfAnAndMustHold) {  // 35
   const std::string channel = Text(MakeChannel(FreshName("and-")), "id");
   const std::string versions = "/channels/" + channel + "/versions";

@@ -58,13 +58,18 @@ inline std::string KillPayload(const std::string& name) {
                          schemas::CreateKill(body, experiment, schemas::KillState::kKilled, by));
 }
 
-inline std::string ChannelPayload(const std::string& id, int generation) {
+inline std::string FillerSpec() {
+  return "{\"filler\":\"" + std::string(200, 'x') + "\"}";
+}
+
+inline std::string ChannelPayload(const std::string& id, int generation,
+                                  const std::string& spec = FillerSpec()) {
   projections::ResourceState state;
   state.id = id;
   state.kind = "Channel";
   state.name = "c-" + id;
   state.href = "/api/hyperfleet/v1/channels/" + id;
-  state.spec = "{\"filler\":\"" + std::string(200, 'x') + "\"}";
+  state.spec = spec;
   state.generation = generation;
   state.created_by = state.updated_by = "ops";
   return projections::EncodeResource(state);
@@ -76,7 +81,7 @@ class Writer {
   explicit Writer(engine::Journal& journal) : journal_(journal) {}
 
   // One transaction.
-  void Write(int kills, int channels) {
+  void Write(int kills, int channels, const std::string& spec = FillerSpec()) {
     auto transaction = *journal_.Begin(support::Soon());
     support::RowBuilder rows(*transaction->Read({}));
     for (int i = 0; i < kills; ++i) {
@@ -84,7 +89,7 @@ class Writer {
     }
     for (int i = 0; i < channels; ++i) {
       const std::string id = "id-" + std::to_string(++ids_);
-      rows.Add(schemas::kResourcesStream, id, ChannelPayload(id, 1));
+      rows.Add(schemas::kResourcesStream, id, ChannelPayload(id, 1, spec));
     }
     EXPECT_OK(transaction->Append(rows.rows(), {}));
     EXPECT_OK(transaction->Commit(support::Soon()).why);

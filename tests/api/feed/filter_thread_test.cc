@@ -2,6 +2,7 @@
 
 #include "api/feed/watch_filter.h"
 #include "engine/memory/memory.h"
+#include "projections/search/parser.h"
 #include "tests/api/feed/feed_fixture.h"
 
 namespace feed_test {
@@ -34,6 +35,16 @@ TEST_F(FilterThreadTest, TheIdMovesOnWhileEverythingIsFilteredOut) {
     return position == 2500;
   };
   EXPECT_TRUE(support::WaitFor(has_passed_all, support::Soon()));
+}
+
+TEST_F(FilterThreadTest, AnAmbiguousSearchEndsTheWatch) {
+  const auto search = std::make_shared<const projections::search::Node>(
+      projections::search::ParseSearch("spec.version > 4.16").value());
+  const auto filter =
+      std::make_shared<api::WatchFilter>(filters_, api::WatchSelection{.search = search});
+  const auto watch = half_.Watch({schemas::kResourcesStream}, "", {.filter = filter});
+  Writer(engine_->journal()).Write(0, 1, R"({"version":"4.9"})");
+  EXPECT_EQ(Read(*watch, 1).at(0).type, "gone");
 }
 
 TEST_F(FilterThreadTest, ABusyFilterDelaysOnlyFilteredWatches) {

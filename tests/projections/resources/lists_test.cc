@@ -188,7 +188,8 @@ std::vector<const ResourceEntry*> Defined(RandomRows& rows, const ListScope& sco
         (scope.owner_id.empty() || entry->owner_id() == scope.owner_id) &&
         scope.tenant.Sees(*entry) &&
         (scope.ref_target_id.empty() || Refers(*entry, scope.ref_type, scope.ref_target_id)) &&
-        (options.search == nullptr || search::Matches(*options.search, *entry, rows.statuses()))) {
+        (options.search == nullptr ||
+         search::TruthOfSearch(*options.search, *entry, rows.statuses()) == search::Truth::kTrue)) {
       all.push_back(entry);
     }
   }

@@ -33,10 +33,11 @@ class EvaluateTest : public testing::Test {
   bool Finds(std::string_view text) const {
     const auto node = ParseSearch(text);
     EXPECT_TRUE(node.ok()) << node.status();
-    const bool found = node.ok() && Matches(*node, *store_.Find(id_), nullptr);
+    const bool found =
+        node.ok() && TruthOfSearch(*node, *store_.Find(id_), nullptr) == Truth::kTrue;
     if (node.ok()) {
       const Matcher matcher(*node, store_.image()->spec_paths());
-      EXPECT_EQ(matcher.Matches(*store_.Find(id_), nullptr), found) << text;
+      EXPECT_EQ(matcher.Judge(*store_.Find(id_), nullptr) == Truth::kTrue, found) << text;
     }
     return found;
   }

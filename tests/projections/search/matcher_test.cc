@@ -35,9 +35,9 @@ class MatcherTest : public testing::Test {
   bool Finds(const ResourceEntry& entry, std::string_view text) const {
     const auto node = ParseSearch(text);
     EXPECT_OK(node);
-    const bool matches = Matches(*node, entry, nullptr);
-    EXPECT_EQ(Matcher(*node, paths_).Matches(entry, nullptr), matches) << text;
-    return matches;
+    const Truth truth = TruthOfSearch(*node, entry, nullptr);
+    EXPECT_EQ(Matcher(*node, paths_).Judge(entry, nullptr), truth) << text;
+    return truth == Truth::kTrue;
   }
 
   const std::string kind_ = "Cluster";
@@ -53,9 +53,9 @@ TEST_F(MatcherTest, SaysWhatTheDefinitionSays) {
     const auto entry = With(spec);
     for (int search = 0; search < 25; ++search) {
       const Node node = specs.Search(static_cast<int>(random.Below(4)));
-      const bool matches = Matches(node, *entry, nullptr);
-      found += matches ? 1 : 0;
-      ASSERT_EQ(Matcher(node, paths_).Matches(*entry, nullptr), matches)
+      const Truth truth = TruthOfSearch(node, *entry, nullptr);
+      found += truth == Truth::kTrue ? 1 : 0;
+      ASSERT_EQ(Matcher(node, paths_).Judge(*entry, nullptr), truth)
           << spec << "\n"
           << Print(node) << "\nof seed " << random.seed();
     }
@@ -89,9 +89,9 @@ TEST_F(MatcherTest, WhatComesLaterHasPathsToo) {
   ASSERT_OK(node);
   const Matcher before(*node, paths_);
   const auto late = With(R"({"b":2})");
-  EXPECT_TRUE(before.Matches(*early, nullptr));
-  EXPECT_TRUE(Matcher(*node, paths_).Matches(*early, nullptr));
-  EXPECT_TRUE(Matcher(*node, paths_).Matches(*late, nullptr));
+  EXPECT_EQ(before.Judge(*early, nullptr), Truth::kTrue);
+  EXPECT_EQ(Matcher(*node, paths_).Judge(*early, nullptr), Truth::kTrue);
+  EXPECT_EQ(Matcher(*node, paths_).Judge(*late, nullptr), Truth::kTrue);
 }
 
 }  // namespace
