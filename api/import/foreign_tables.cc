@@ -7,6 +7,31 @@
 #include "engine/base/status_macros.h"
 
 namespace api::importing {
+namespace {
+
+// Several replicas may start the same import, so sessions with our own name do not count. Nor does
+// a spare connection of a pooler, which has never had a query.
+constexpr char kOtherSessionsSql[] = R"sql(select string_agg(count || ' of ' || usename, ', ')
+from (select usename, count(*) from pg_stat_activity
+  where datname = current_database() and usename is not null
+    and application_name <> current_setting('application_name')
+    and (state = 'idle' and query = '') is not true
+  group by usename order by usename) sessions)sql";
+
+absl::Status CheckNoOtherSessions(engine::SqlTransaction& database) {
+  // A transaction would keep seeing the sessions that it saw first.
+  RETURN_IF_ERROR(database.Run("select pg_stat_clear_snapshot()::text", {}).status());
+  ASSIGN_OR_RETURN(const auto sessions, database.Run(kOtherSessionsSql, {}));
+  if (sessions[0][0].empty()) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrFormat(
+      "the source has other sessions (%s), and the import would miss what they write; stop those "
+      "programs, end their sessions, and try again",
+      sessions[0][0]));
+}
+
+}  // namespace
 
 absl::StatusOr<bool> HasForeignTable(engine::SqlTransaction& database, const std::string& table) {
   ASSIGN_OR_RETURN(const auto found, database.Run("select to_regclass($1::text)::text", {table}));
@@ -36,16 +61,13 @@ absl::Status ForEachForeignRow(engine::SqlTransaction& database, const std::stri
   }
 }
 
-absl::Status NoteOtherSessions(engine::SqlTransaction& database, Report& report) {
-  constexpr char kOthers[] =
-      "pg_stat_activity where datname = current_database() and usename is not null and "
-      "application_name <> current_setting('application_name')";
-  ASSIGN_OR_RETURN(const std::int64_t sessions, CountForeignRows(database, kOthers));
-  if (sessions > 0) {
-    report.notes.push_back(absl::StrFormat(
-        "%d other sessions use the source; what they write from now on is not copied", sessions));
-  }
-  return absl::OkStatus();
+Source WhileUnused(engine::SqlTransaction& database, Source source) {
+  return [&database, source = std::move(source)](engine::LoadSink& sink, engine::Timestamp now,
+                                                 Report& report) -> absl::Status {
+    RETURN_IF_ERROR(CheckNoOtherSessions(database));
+    RETURN_IF_ERROR(source(sink, now, report));
+    return CheckNoOtherSessions(database);
+  };
 }
 
 }  // namespace api::importing

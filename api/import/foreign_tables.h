@@ -14,7 +14,8 @@ absl::StatusOr<std::int64_t> CountForeignRows(engine::SqlTransaction& database,
 // Holds only a page of the rows in memory. `take` must not call this again.
 absl::Status ForEachForeignRow(engine::SqlTransaction& database, const std::string& query,
                                const std::function<absl::Status(const engine::SqlRow&)>& take);
-// Adds a note if other programs are connected.
-absl::Status NoteOtherSessions(engine::SqlTransaction& database, Report& report);
+// Returns a source that fails with kFailedPrecondition if another program is connected to
+// `database` before or after `source` reads it. `database` must outlive it.
+Source WhileUnused(engine::SqlTransaction& database, Source source);
 
 }  // namespace api::importing

@@ -184,7 +184,7 @@ absl::Status ReadHalosDatabase(engine::SqlTransaction& database, const HalosCont
     report.LeaveOut(contents.contains(name) ? contents.at(name) : 0,
                     absl::StrFormat("rows of %s, %s", name, what));
   }
-  return NoteOtherSessions(database, report);
+  return absl::OkStatus();
 }
 
 }  // namespace

@@ -288,7 +288,7 @@ class HyperFleetReader {
           "%d rows have numbers that were rounded to doubles, as HyperFleet serves them",
           rounded_));
     }
-    return NoteOtherSessions(database, report);
+    return absl::OkStatus();
   }
 
   const projections::Registry& registry_;

@@ -1,5 +1,6 @@
 #include "api/main/import_command.h"
 
+#include "api/import/foreign_tables.h"
 #include "api/import/halos.h"
 #include "api/import/hyperfleet.h"
 #include "api/main/copy_ends.h"
@@ -82,6 +83,13 @@ absl::StatusOr<importing::Report> ImportFrom(const importing::Source& source,
   return importing::Import(source, target.get());
 }
 
+// A dry run loses nothing, so it may read a database that is in use.
+absl::StatusOr<importing::Report> ImportFromDatabase(engine::SqlTransaction& database,
+                                                     const importing::Source& source,
+                                                     const ImportConfig& config) {
+  return ImportFrom(config.is_dry_run ? source : importing::WhileUnused(database, source), config);
+}
+
 absl::StatusOr<importing::Report> ImportAsConfigured(const Settings& settings,
                                                      const ImportConfig& config) {
   if (!config.from_data_dir.empty()) {
@@ -92,12 +100,12 @@ absl::StatusOr<importing::Report> ImportAsConfigured(const Settings& settings,
     ASSIGN_OR_RETURN(const auto tables,
                      OpenForeignDatabase(settings, "from-halos-url-file", false));
     ASSIGN_OR_RETURN(const auto source, importing::OpenHalosDatabase(*tables));
-    return ImportFrom(source, config);
+    return ImportFromDatabase(*tables, source, config);
   }
   ASSIGN_OR_RETURN(const auto kinds, ConfiguredKinds(settings));
   ASSIGN_OR_RETURN(const auto database,
                    OpenForeignDatabase(settings, "from-hyperfleet-url-file", false));
-  return ImportFrom(importing::HyperFleetSource(*database, kinds), config);
+  return ImportFromDatabase(*database, importing::HyperFleetSource(*database, kinds), config);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "api/import/foreign_tables.h"
 #include "api/import/hyperfleet.h"
 #include "api/import/hyperfleet_tables.h"
 #include "api/main/copy_ends.h"
@@ -27,8 +28,8 @@ absl::Status ImportBeside(const Settings& settings, const engine::postgres::Opti
                           engine::SqlTransaction& tables) {
   ASSIGN_OR_RETURN(const auto kinds, ConfiguredKinds(settings));
   ASSIGN_OR_RETURN(const auto target, engine::postgres::BeginLoad(schemas::Streams(), database));
-  ASSIGN_OR_RETURN(const auto report,
-                   importing::Import(importing::HyperFleetSource(tables, kinds), target.get()));
+  const auto source = importing::WhileUnused(tables, importing::HyperFleetSource(tables, kinds));
+  ASSIGN_OR_RETURN(const auto report, importing::Import(source, target.get()));
   engine::Log(engine::Severity::kInfo, "imported HyperFleet's tables",
               {{"report", report.Text(/*is_dry_run=*/false)}});
   return absl::OkStatus();

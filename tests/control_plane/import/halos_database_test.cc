@@ -6,6 +6,7 @@
 #include "api/import/lines.h"
 #include "engine/base/bytes.h"
 #include "tests/control_plane/import/fixture.h"
+#include "tests/support/session.h"
 
 namespace plane {
 namespace {
@@ -118,6 +119,15 @@ TEST_P(HalosDatabaseToFilesTest, WhatCannotBeImportedIsNamed) {
     EXPECT_THAT(ImportTables(), AllOf(StartsWith("1 "), HasSubstr(message)));
     ASSERT_TRUE(IsTargetEmpty());
   }
+}
+
+TEST_P(HalosDatabaseToFilesTest, ASourceWithOtherSessionsIsRefused) {
+  WriteExample();
+  FillFromFiles();
+  support::Session halos(url);
+  ASSERT_TRUE(halos.Run("table halo_audit_head").ok);
+  EXPECT_THAT(ImportTables(), AllOf(StartsWith("1 "), HasSubstr("other sessions")));
+  EXPECT_TRUE(IsTargetEmpty());
 }
 
 TEST_P(HalosDatabaseToFilesTest, HaloDoesNotMoveIntoTheSameDatabase) {

@@ -5,7 +5,10 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/text_file.h"
+#include "engine/base/thread.h"
 #include "tests/control_plane/import/fixture.h"
+#include "tests/support/poll.h"
+#include "tests/support/session.h"
 
 namespace plane {
 namespace {
@@ -142,6 +145,41 @@ TEST_P(HyperFleetTest, ARehearsalNamesWhatWouldComeAndWhatWouldNot) {
   EXPECT_THAT(ImportRows(), AllOf(StartsWith("1 "), HasSubstr("not empty")));
 }
 
+TEST_P(HyperFleetToFilesTest, ASourceWithOtherSessionsAllowsOnlyARehearsal) {
+  Fill();
+  {
+    support::Session api_server(source);
+    ASSERT_TRUE(api_server.Run("table resources").ok);
+    EXPECT_THAT(ImportRows({"--dry-run"}), StartsWith("0 would copy"));
+    ASSERT_THAT(ImportRows(), AllOf(StartsWith("1 "), HasSubstr("other sessions (1 of postgres)")));
+    EXPECT_TRUE(IsTargetEmpty());
+  }
+  EXPECT_THAT(ImportRows(), StartsWith("0 copied"));
+}
+
+TEST_P(HyperFleetToFilesTest, ASessionThatAppearsDuringTheImportStopsIt) {
+  Fill();
+  // The import takes this session for one of its own, and then waits for its lock.
+  support::Session late(source + "&application_name=halo-server");
+  ASSERT_TRUE(late.Run("begin; lock table resource_labels").ok);
+  std::string report;
+  {
+    const engine::Thread import("import", [&] {
+      report = Server("import", {"--from-hyperfleet-url-file", Write("from", source)}, {});
+    });
+    const auto is_waiting = [&late] {
+      return late.Run(
+                     "select count(*) from pg_locks where not granted and relation = "
+                     "'resource_labels'::regclass")
+                 .Value() == "1";
+    };
+    EXPECT_TRUE(support::WaitFor(is_waiting, engine::Deadline::After(std::chrono::minutes(1))));
+    EXPECT_TRUE(late.Run("set application_name = hyperfleet; commit").ok);
+  }
+  EXPECT_THAT(report, AllOf(StartsWith("1 "), HasSubstr("other sessions")));
+  EXPECT_TRUE(IsTargetEmpty());
+}
+
 TEST_P(HyperFleetToFilesTest, ADeletionUnderWayEndsWhenTheAdaptersHaveFinalized) {
   Fill();
   ASSERT_THAT(ImportRows(), StartsWith("0 "));
@@ -273,6 +311,12 @@ TEST_P(HyperFleetInPlaceTest, AServerDoesNotStartEmptyInItsPlace) {
               testing::ThrowsMessage<std::runtime_error>(HasSubstr("would serve none of them")));
 
   flags["hyperfleet-tables"] = "import";
+  {
+    support::Session api_server(source);
+    ASSERT_TRUE(api_server.Run("table resources").ok);
+    ASSERT_THAT([this] { Start(); },
+                testing::ThrowsMessage<std::runtime_error>(HasSubstr("other sessions")));
+  }
   const auto other = Must(support::Process::Start(
       {{support::Program("halo-server"), "serve", "--listen=127.0.0.1:0",
         "--hyperfleet-tables=import", store->flags()[0], store->flags()[1]}}));
