@@ -40,6 +40,10 @@ void Coalescer::Join(Reader reader) {
   Wait(Wants::kLatest, std::move(reader));
 }
 
+void Coalescer::JoinUnproven(Reader reader) {
+  Wait(Wants::kUnproven, std::move(reader));
+}
+
 void Coalescer::JoinProven(Reader reader) {
   Wait(Wants::kProven, std::move(reader));
 }
@@ -164,6 +168,9 @@ Coalescer::Landing Coalescer::LandingOf(std::uint64_t flight, ViewPtr asked,
       news.origin,
       std::move(asked),
       {GUARD("coalescer.store-clock", !news.clock) ? SystemClock().Now() : *news.clock, flight}};
+  landing.lacks_proof = GUARD_AGAINST("coalescer.former-primary", news.needs_proof) &&
+                        options().proof != nullptr &&
+                        !options().proof->Check(news.origin, Proof::Claim::kPrimary).ok();
   const StreamId stream = options().stamped_stream;
   if (const StreamView* before = landing.asked->Find(stream)) {
     landing.has_moved = before->digest != landing.view->Find(stream)->digest;
@@ -250,10 +257,11 @@ Coalescer::Waitings Coalescer::Landed(State& state, std::uint64_t flight,
   waiting.erase(waiting.begin(), later);
   state.is_flying = false;
   if (ok) {
-    state.succeeded_at = SystemClock().SinceBoot();
+    const Duration now = SystemClock().SinceBoot();
+    state.succeeded_at = landing->lacks_proof ? state.succeeded_at : now;
     const Duration took = state.options.flight_timeout - state.pending_until.Remaining();
     if (state.options.times != nullptr) {
-      state.options.times->Add(took, state.succeeded_at);
+      state.options.times->Add(took, now);
     }
   }
   ++state.counters.flights;
@@ -270,16 +278,37 @@ void Coalescer::Answer(const std::shared_ptr<const State>& state, const Waitings
   const absl::StatusOr<ViewPtr> view =
       landing.ok() ? absl::StatusOr<ViewPtr>(landing->view) : landing.status();
   auto to_prove = std::make_shared<Waitings>();
+  std::vector<Reader> unproven;
   for (const Waiting& waiting : landed) {
-    if (waiting.wants != Wants::kLatest) {
+    if (waiting.wants == Wants::kProven || waiting.wants == Wants::kStamped) {
       to_prove->push_back(waiting);
+    } else if (waiting.wants == Wants::kLatest && landing.ok() && landing->lacks_proof) {
+      unproven.push_back(waiting.reader);
     } else {
       waiting.reader(view);
     }
   }
+  if (!unproven.empty()) {
+    const auto tell = [readers = std::move(unproven)](const absl::StatusOr<ViewPtr>& proven) {
+      for (const Reader& reader : readers) {
+        reader(proven);
+      }
+    };
+    AwaitProof(*state, *landing, Proof::Claim::kPrimary, tell);
+  }
   if (!to_prove->empty()) {
     Prove(state, to_prove, landing);
   }
+}
+
+void Coalescer::AwaitProof(const State& state, const Landing& landing, Proof::Claim claim,
+                           const Reader& tell) {
+  auto asker = [loop = state.options.loop, tell, view = landing.view](const absl::Status& proven) {
+    loop.Run([tell, view, proven] {
+      tell(proven.ok() ? absl::StatusOr<ViewPtr>(view) : absl::StatusOr<ViewPtr>(proven));
+    });
+  };
+  state.options.proof->Ask(landing.origin, std::move(asker), claim);
 }
 
 void Coalescer::Prove(const std::shared_ptr<const State>& state,
@@ -307,12 +336,7 @@ void Coalescer::Prove(const std::shared_ptr<const State>& state,
   if (state->options.proof->Check(landing->origin).ok()) {
     return tell(landing->view);
   }
-  state->options.proof->Ask(landing->origin, [loop = state->options.loop, tell,
-                                              view = landing->view](const absl::Status& proven) {
-    loop.Run([tell, view, proven] {
-      tell(proven.ok() ? absl::StatusOr<ViewPtr>(view) : absl::StatusOr<ViewPtr>(proven));
-    });
-  });
+  AwaitProof(*state, *landing, Proof::Claim::kPrimaryAndUnopposed, tell);
 }
 
 void Coalescer::FlyUntilStopped() {

@@ -55,14 +55,15 @@ struct CoalescerOptions {
   std::size_t max_waiters = 4096;
   // The readers of one flight run in one task of it.
   FlightLoop loop = {};
-  // For JoinProven; must outlive the coalescer. Null: nothing is ever proven.
+  // It must outlive the coalescer. Without one, JoinProven always fails, and Join cannot tell a
+  // former primary from the present one.
   Proof* proof = nullptr;
   // The stream that JoinStamped stamps.
   StreamId stamped_stream = StreamId::kInvalid;
   CommitTimes* times = nullptr;  // Private to Halo, which shows them in its console.
 };
 
-// Thread-safe. Join and JoinProven never block.
+// Thread-safe. Only JoinAndWait blocks.
 class Coalescer {
  public:
   // The view after the flight; or why there is none: whatever is decided on it must be refused.
@@ -73,11 +74,14 @@ class Coalescer {
   // Fails the readers that still wait with kUnavailable.
   ~Coalescer();
 
-  // Calls `reader` once, after the next flight.
+  // Calls `reader` once, after the next flight. If the server that answered has a synchronous
+  // standby, it must also have acknowledged a commit of ours just now (engine/proof.h). The reader
+  // may wait for the next commit, and gets kUnavailable if that fails.
   void Join(Reader reader);
-  // As Join, but the view is given only if the flight was answered by the life of the store that
-  // acknowledged a commit of ours just now (engine/proof.h) and no stream is being rebuilt;
-  // kUnavailable otherwise: deny. May wait for the next commit after the flight.
+  // As Join, but it asks for no proof. It is for a caller that only keeps the follower up to date.
+  void JoinUnproven(Reader reader);
+  // As Join, but it asks every server for that commit. It also fails with kUnavailable while a
+  // stream is being rebuilt, or the proof has an objection.
   void JoinProven(Reader reader);
   // As JoinProven, and the view has a stamp for the stamped stream. On all replicas a higher
   // position thus gets a later stamp. A catch-up cannot stamp rows that it brings itself, because
@@ -94,11 +98,12 @@ class Coalescer {
     std::uint64_t rows = 0;     // Fetched.
   };
   Counters counters() const;
-  // The time since a catch-up last succeeded, or since construction.
+  // The time since a catch-up last succeeded and had the proof that Join needs, or since
+  // construction.
   Duration Age() const;
 
  private:
-  enum class Wants { kLatest, kProven, kStamped };
+  enum class Wants { kUnproven, kLatest, kProven, kStamped };
   struct Waiting {
     std::uint64_t arrived;  // Flights that had been sent by then.
     Wants wants;
@@ -108,10 +113,11 @@ class Coalescer {
   using Waitings = std::vector<Waiting>;
   struct Landing {
     ViewPtr view;
-    Origin origin;           // Of the last answer.
-    ViewPtr asked;           // The view whose cursors the last query named.
-    Stamp stamp;             // Of the stamped stream in `asked`.
-    bool has_moved = false;  // The stamped stream differs between the two views.
+    Origin origin;             // Of the last answer.
+    ViewPtr asked;             // The view whose cursors the last query named.
+    Stamp stamp;               // Of the stamped stream in `asked`.
+    bool has_moved = false;    // The stamped stream differs between the two views.
+    bool lacks_proof = false;  // The server needs a proof, and has none at hand.
   };
   // A flight that is left to the thread, and the answer that the loop got already.
   struct Handed {
@@ -164,6 +170,8 @@ class Coalescer {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(state.mutex);
   static void Answer(const std::shared_ptr<const State>& state, const Waitings& landed,
                      const absl::StatusOr<Landing>& landing);
+  static void AwaitProof(const State& state, const Landing& landing, Proof::Claim claim,
+                         const Reader& tell);
   static void Prove(const std::shared_ptr<const State>& state,
                     const std::shared_ptr<Waitings>& readers,
                     const absl::StatusOr<Landing>& landing);

@@ -212,6 +212,9 @@ struct News {
   // The store's clock after the question was sent and before the cut was taken. A backend inside
   // this process may leave it empty.
   std::optional<Timestamp> clock = {};
+  // The server's commits wait for a standby, which may have been promoted in its place. The cut is
+  // then known to be the newest only if the server still acknowledges commits (engine/proof.h).
+  bool needs_proof = false;
 };
 
 using NewsSink = std::function<absl::Status(const News& news)>;

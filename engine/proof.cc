@@ -28,10 +28,10 @@ void Proof::Acknowledged(const Origin& origin, Duration sent) {
       sent_ = sent;
     }
     for (Waiting& waiting : std::exchange(waiting_, {})) {
-      const absl::Status status = CheckLocked(waiting.origin);
+      const absl::Status status = CheckLocked(waiting.origin, waiting.claim);
       // After a pause of the store, the commits that were under way are too old to prove anything.
       // The next one can.
-      const bool is_late = !status.ok() && objection_.ok() && origin_ == waiting.origin;
+      const bool is_late = !status.ok() && !IsOpposed(waiting.claim) && origin_ == waiting.origin;
       if (GUARD_AGAINST("proof.late-commit", is_late) &&
           GUARD("proof.retry-window", clock_.SinceBoot() < waiting.retry_until)) {
         waiting_.push_back(std::move(waiting));
@@ -60,8 +60,12 @@ void Proof::Failed(const absl::Status& why) {
   }
 }
 
-absl::Status Proof::CheckLocked(const Origin& origin) const {
-  if (!GUARD("proof.objection", objection_.ok())) {
+bool Proof::IsOpposed(Claim claim) const {
+  return claim != Claim::kPrimary && !objection_.ok();
+}
+
+absl::Status Proof::CheckLocked(const Origin& origin, Claim claim) const {
+  if (GUARD_AGAINST("proof.objection", IsOpposed(claim))) {
     return objection_;
   }
   if (!GUARD("proof.origin", origin_ == origin)) {
@@ -74,18 +78,18 @@ absl::Status Proof::CheckLocked(const Origin& origin) const {
   return absl::OkStatus();
 }
 
-absl::Status Proof::Check(const Origin& origin) const {
+absl::Status Proof::Check(const Origin& origin, Claim claim) const {
   MutexLock lock(mutex_);
-  return CheckLocked(origin);
+  return CheckLocked(origin, claim);
 }
 
-void Proof::Ask(const Origin& origin, Asker asker) {
+void Proof::Ask(const Origin& origin, Asker asker, Claim claim) {
   absl::Status now;
   {
     MutexLock lock(mutex_);
-    now = CheckLocked(origin);
-    if (!now.ok() && objection_.ok()) {
-      waiting_.push_back({origin, std::move(asker), clock_.SinceBoot() + kProofRetryWindow});
+    now = CheckLocked(origin, claim);
+    if (!now.ok() && !IsOpposed(claim)) {
+      waiting_.push_back({origin, claim, std::move(asker), clock_.SinceBoot() + kProofRetryWindow});
       if (on_wanted_) {
         on_wanted_();
       }

@@ -3,8 +3,8 @@
 // No query can tell: a server that was replaced goes on answering for a while. A commit can, where
 // commits need a second machine: the replaced server would not acknowledge it. So a security
 // decision rests on a flight that was answered by the life of the store that acknowledged a commit
-// of ours (a heartbeat, or any append) that was sent within the last second. What that bounds:
-// docs/guarantees.md, P5.
+// of ours (a heartbeat, or any append) that was sent within the last second. With a synchronous
+// standby, every other read does too. What that bounds: docs/reference/guarantees.md, P2 and P5.
 
 #pragma once
 
@@ -20,6 +20,9 @@
 
 namespace engine::inline libhalo {
 
+// A commit that was sent longer ago than this no longer shows that its server is the primary.
+inline constexpr Duration kProofLifetime = std::chrono::seconds(1);
+
 // Thread-safe. Never blocks.
 class Proof {
  public:
@@ -27,8 +30,14 @@ class Proof {
   // Acknowledged or Failed, or on that of Ask; must not block.
   using Asker = std::function<void(const absl::Status&)>;
 
+  // What is to be proven.
+  enum class Claim {
+    kPrimary,              // The server that answered has not been replaced.
+    kPrimaryAndUnopposed,  // There is no objection either.
+  };
+
   // A commit that was sent longer than `bound` ago proves nothing any more.
-  explicit Proof(Duration bound = std::chrono::seconds(1), const Clock& clock = SystemClock())
+  explicit Proof(Duration bound = kProofLifetime, const Clock& clock = SystemClock())
       : bound_(bound), clock_(clock) {}
   // Denies whoever still waits.
   ~Proof();
@@ -40,15 +49,15 @@ class Proof {
   void Failed(const absl::Status& why);
 
   // Whether an answer of this life proves something now.
-  absl::Status Check(const Origin& origin) const;
+  absl::Status Check(const Origin& origin, Claim claim = Claim::kPrimaryAndUnopposed) const;
   // Calls `asker` with Check, at once if that is ok, else after the next commit: a heartbeat that
   // came late is no reason to deny. For two seconds it also waits past commits that are too old.
-  void Ask(const Origin& origin, Asker asker);
+  void Ask(const Origin& origin, Asker asker, Claim claim = Claim::kPrimaryAndUnopposed);
   // Called when somebody waits for a commit, under a lock: it must not call back. Not called any
   // more once another one was set.
   void SetOnWanted(std::function<void()> on_wanted);
 
-  // Not ok: nothing is proven, whoever answers, until it is ok again.
+  // While it is not ok, it denies every claim but kPrimary, whoever answers.
   void SetObjection(absl::Status objection);
 
   // How long ago the newest acknowledged commit was sent; empty before the first.
@@ -57,11 +66,14 @@ class Proof {
  private:
   struct Waiting {
     Origin origin;
+    Claim claim;
     Asker asker;
     Duration retry_until;
   };
 
-  absl::Status CheckLocked(const Origin& origin) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool IsOpposed(Claim claim) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  absl::Status CheckLocked(const Origin& origin, Claim claim) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const Duration bound_;
   const Clock& clock_;

@@ -91,7 +91,7 @@ from (values ('search_path', 'pg_catalog'), ('halo_mirror.writer', 'on'), ('lock
   ('statement_timeout', '0'), ('transaction_timeout', '0'), ('synchronous_commit', 'off'),
   ('idle_in_transaction_session_timeout', '10s'), ('tcp_keepalives_idle', '10'),
   ('tcp_keepalives_interval', '3'), ('tcp_keepalives_count', '3'), ('enable_seqscan', 'off'),
-  ('jit', 'off')) settings (name, setting)
+  ('jit', 'off'), ('log_parameter_max_length_on_error', '0')) settings (name, setting)
 where name like '%.%' or pg_catalog.current_setting(name, true) is not null)sql";
 
 // The number is "halomirr" in ASCII.

@@ -60,6 +60,7 @@ bool HasGap(const News& news) {
 absl::StatusOr<News> Judged(absl::StatusOr<News> news, const Source& source) {
   RETURN_IF_ERROR(source.connection.CloseOnError(news.status()));
   RETURN_IF_ERROR(CheckIncarnation(source, news->origin));
+  news->needs_proof = source.lives.MayHaveStandby(news->origin);
   return news;
 }
 

@@ -76,6 +76,15 @@ bool IsNeedlessRollback(const PGresult* notice) {
   return sqlstate != nullptr && std::string_view(sqlstate) == "25P01";
 }
 
+const Statement& kHideParametersSql =
+    *new Statement{"", "set log_parameter_max_length_on_error = 0"};
+const Statement& kResetParametersSql =
+    *new Statement{"", "reset log_parameter_max_length_on_error"};
+
+bool IsCall(const Statement& statement) {
+  return statement.sql.starts_with("call ");
+}
+
 // How long a statement may take before the log tells of it.
 constexpr Duration kSlowStatement = std::chrono::milliseconds(200);
 
@@ -357,14 +366,22 @@ void Connection::Submit(const std::vector<Step>& steps) {
     return;
   }
   warnings_.clear();
-  bool sent = true;
+  has_hidden_call_ = hides_calls_ && steps.size() == 1 && IsCall(steps[0].statement);
+  bool sent = !has_hidden_call_ || (Send({kHideParametersSql, {}}) && SendSync());
   for (const Step& step : steps) {
     sent = sent && Send(step);
-    has_open_commit_ = has_open_commit_ || step.statement.sql == "commit" ||
-                       step.statement.sql.starts_with("call ");
+    has_open_commit_ = has_open_commit_ || step.statement.sql == "commit" || IsCall(step.statement);
     submitted_.push_back(&step.statement);
   }
+  sent = sent && (!has_hidden_call_ || (SendSync() && Send({kResetParametersSql, {}})));
   submit_status_ = sent && SendSync() ? absl::OkStatus() : Lost("sending");
+}
+
+// The call runs whether or not the statement before it has failed.
+absl::Status Connection::SkipHiding(Deadline deadline) {
+  RETURN_IF_ERROR(NextOfStep(deadline).status());
+  ASSIGN_OR_RETURN(const Result sync, Next(deadline));
+  return sync && sync.status() == PGRES_PIPELINE_SYNC ? absl::OkStatus() : Lost("no answer");
 }
 
 bool Connection::HasInput() const {
@@ -373,7 +390,7 @@ bool Connection::HasInput() const {
 
 RunOutcome Connection::Collect(Deadline deadline) {
   RunOutcome outcome;
-  outcome.status = submit_status_;
+  outcome.status = submit_status_.ok() && has_hidden_call_ ? SkipHiding(deadline) : submit_status_;
   Duration before = SystemClock().SinceBoot();
   for (std::size_t i = 0; i < submitted_.size() && outcome.status.ok(); ++i) {
     absl::StatusOr<Result> result = NextOfStep(deadline);

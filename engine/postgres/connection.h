@@ -135,6 +135,10 @@ class Connection {
   const std::optional<std::vector<std::string>>& search_path() const { return search_path_; }
   bool pooled() const { return pooled_; }
   void set_pooled(bool pooled) { pooled_ = pooled; }
+  // Postgres decides whether an error logs a statement's parameters before it runs the statement,
+  // so a procedure cannot switch that off for itself. With `hides`, each CALL travels between two
+  // transactions that switch it off and on again, in the same round trip.
+  void set_hides_calls(bool hides) { hides_calls_ = hides; }
   // Whether its commits are of use only while they wait for a standby.
   bool must_be_synchronous() const { return must_be_synchronous_; }
   void set_must_be_synchronous(bool must) { must_be_synchronous_ = must; }
@@ -163,6 +167,7 @@ class Connection {
   // returns now.
   Duration Note(const Statement& statement, Duration begin) const;
   void NoteFailure(const Statement& statement, SqlFailure failure) const;
+  absl::Status SkipHiding(Deadline deadline);
   absl::Status FinishPipeline(Deadline deadline);
   absl::Status FinishCopy(Deadline deadline);
 
@@ -178,6 +183,7 @@ class Connection {
   bool has_open_commit_ = false;
   int open_syncs_ = 0;
   bool pooled_ = true;
+  bool hides_calls_ = false;
   bool must_be_synchronous_ = false;
   std::optional<bool> has_timeline_;
   bool has_logged_warning_ = false;
@@ -187,6 +193,7 @@ class Connection {
   // Submit leaves these for Collect.
   std::vector<const Statement*> submitted_;
   absl::Status submit_status_;
+  bool has_hidden_call_ = false;
   // Of Start.
   const Statement* started_ = nullptr;
   Duration started_at_{};

@@ -21,10 +21,13 @@ grants as (
              where attrelid = t.oid and not attisdropped) l(acl),
     pg_catalog.aclexplode(l.acl) a
   where a.grantee <> t.relowner),
+granted as (
+  select grantee from grants where relname = 'halo_journal' and grantee <> 0 group by grantee
+  having '{DELETE,INSERT,SELECT}' =
+    pg_catalog.array_agg(distinct privilege_type order by privilege_type)),
 servers as (
   select * from pg_catalog.pg_roles r where r.rolname in (current_user, session_user, %s)
-    or '{DELETE,INSERT,SELECT}' = array(select distinct privilege_type from grants
-      where relname = 'halo_journal' and grantee = r.oid order by 1))
+    or r.oid in (select grantee from granted))
 )sql";
 
 // A membership counts only if it lets somebody log in who is no administrator. Providers give their
@@ -66,7 +69,6 @@ from (values ('log_statement', '{none,ddl}', 'log_parameter_max_length'),
   ('log_min_duration_statement', '{-1}', 'log_parameter_max_length'),
   ('log_min_duration_sample', '{-1}', 'log_parameter_max_length'),
   ('log_transaction_sample_rate', '{0}', 'log_parameter_max_length'),
-  ('log_parameter_max_length_on_error', '{0}', 'log_parameter_max_length_on_error'),
   ('auto_explain.log_min_duration', '{-1}', 'auto_explain.log_parameter_max_length'),
   ('pgaudit.log', '{none}', 'pgaudit.log_parameter')) s(name, quiet, bound)
 where pg_catalog.current_setting(s.name, true) <> all(s.quiet::text[])
@@ -84,6 +86,15 @@ pqxx::result QueryAccess(pqxx::transaction_base& work, const std::string& schema
 }
 
 }  // namespace
+
+std::vector<std::string> FindServingRoles(pqxx::transaction_base& work, const std::string& schema) {
+  std::vector<std::string> roles;
+  for (const auto& row :
+       QueryAccess(work, schema, "", "select grantee::pg_catalog.regrole::text from granted")) {
+    roles.push_back(row[0].as<std::string>());
+  }
+  return roles;
+}
 
 std::vector<Concern> FindOtherRoles(pqxx::transaction_base& work, const std::string& schema,
                                     const std::string& server_role) {

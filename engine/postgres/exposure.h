@@ -15,8 +15,12 @@
 
 namespace engine::postgres::inline libhalo {
 
-// The next two send simple queries only. A server's role is that of the session, `server_role` if
-// it is not empty, or one that has on the journal just the rights that `migrate` grants.
+// The next three send simple queries only.
+
+// Returns the roles that have on the journal just the rights that `migrate` grants, quoted for SQL.
+std::vector<std::string> FindServingRoles(pqxx::transaction_base& work, const std::string& schema);
+
+// Below, a server's role is one of those, that of the session, or `server_role` if it is not empty.
 
 // Names each role that reaches a table and is neither a server's, nor the owner, nor a superuser.
 std::vector<Concern> FindOtherRoles(pqxx::transaction_base& work, const std::string& schema,

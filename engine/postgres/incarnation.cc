@@ -15,7 +15,7 @@
 namespace engine::postgres::inline libhalo {
 namespace {
 
-enum IdentifyColumn { kSystemIdentifier = kInRecovery + 1, kTimeline };
+enum IdentifyColumn { kSystemIdentifier = kInRecovery + 1, kTimeline, kStandbyNames };
 enum TimedPingColumn { kWorkBegan = kInRecovery + 1, kWorkEnded };
 
 absl::StatusOr<Result> AskSource(const Source& source, const Statement& statement) {
@@ -56,9 +56,10 @@ absl::Status AdmitServer(const Source& source) {
     ASSIGN_OR_RETURN(const Result last, AskSource(source, source.statements.last_tx));
     return Tx{static_cast<std::uint64_t>(last.Int64(0, 0))};
   };
-  return source.lives.Admit({std::move(origin), row.Int64(0, kSystemIdentifier),
-                             row.Int32(0, kJournalOid), row.Int32(0, kTimeline)},
-                            read_last_tx);
+  return source.lives.Admit(
+      {std::move(origin), row.Int64(0, kSystemIdentifier), row.Int32(0, kJournalOid),
+       row.Int32(0, kTimeline), NamesAStandby(row.Bytes(0, kStandbyNames))},
+      read_last_tx);
 }
 
 absl::Status CheckIncarnation(const Source& source, const Origin& origin) {

@@ -42,8 +42,7 @@ absl::Status InspectServer(Connection& connection, Inspection& found) {
   found.version = absl::StrFormat("%d.%d", facts.version / 10000, facts.version % 10000);
   found.certificate = connection.ServerCertificate();
   found.server_fit = CheckFacts(facts, /*require_synchronous=*/false);
-  found.takes_writes =
-      !facts.in_recovery && !facts.is_subscriber && facts.default_transaction_read_only != "on";
+  found.takes_writes = facts.takes_writes();
   found.is_durable = facts.is_durable();
   found.is_synchronous = facts.has_synchronous_standby();
   ASSIGN_OR_RETURN(found.logged_parameters, FindLoggedParameters(connection, deadline));
@@ -88,7 +87,6 @@ absl::Status InspectSchema(const Connection& connection, pqxx::nontransaction& w
     return absl::FailedPreconditionError(found.row_security[0].what);
   }
   ASSIGN_OR_RETURN(const std::vector<AppliedMigration> applied, ReadApplied(work, *schema));
-  found.outside_search_path = FindOutsideSearchPath(connection, work, *schema);
   RETURN_IF_ERROR(CheckApplied(EmbeddedMigrations(), applied));
   const std::string in = work.quote_name(*schema);
   found.can_edit_journal = Exec(work, "select pg_catalog.has_table_privilege($1::text, 'update')",
@@ -107,8 +105,7 @@ absl::Status InspectSchema(const Connection& connection, pqxx::nontransaction& w
 }  // namespace
 
 absl::StatusOr<Inspection> Inspect(const Options& options) {
-  ASSIGN_OR_RETURN(const auto servers,
-                   ParseAddress(options.url, options.insecure_tls, options.application_name));
+  ASSIGN_OR_RETURN(const auto servers, FindCurrentServers(options));
   absl::StatusOr<Inspection> best = absl::UnavailableError("the URL names no server");
   for (const ServerParams& server : servers) {
     const auto connection = Connection::Connect(server, Deadline::After(std::chrono::seconds(5)),

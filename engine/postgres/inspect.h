@@ -38,7 +38,6 @@ struct Inspection {
   std::vector<Concern> logged_parameters;
 
   // These are known if there are tables.
-  std::vector<Concern> outside_search_path;
   std::vector<Concern> other_roles;
   std::vector<Concern> row_security;  // With one of these, the schema is not looked at.
 

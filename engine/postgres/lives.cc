@@ -71,13 +71,26 @@ absl::Status Lives::Judge(const Origin& origin) {
                                           !WasReplaced(origin))) {
     return EarlierIncarnation();
   }
-  MakePresent({origin, present_->system_identifier, JournalOidOf(origin), present_->timeline});
+  MakePresent({origin, present_->system_identifier, JournalOidOf(origin), present_->timeline,
+               present_->has_standby});
   return absl::OkStatus();
 }
 
 bool Lives::IsPresent(const Origin& origin) {
   MutexLock lock(mutex_);
   return present_.has_value() && present_->origin == origin;
+}
+
+void Lives::NoteStandby(const Origin& origin, bool has_standby) {
+  MutexLock lock(mutex_);
+  if (present_.has_value() && present_->origin == origin) {
+    present_->has_standby = has_standby;
+  }
+}
+
+bool Lives::MayHaveStandby(const Origin& origin) {
+  MutexLock lock(mutex_);
+  return !present_.has_value() || present_->origin != origin || present_->has_standby;
 }
 
 void Lives::NoteLastTx(const Origin& origin, Tx tx) {

@@ -31,6 +31,7 @@ struct Incarnation {
   std::int64_t system_identifier = 0;
   std::int32_t journal_oid = 0;
   std::int32_t timeline = 0;  // Zero if the server does not tell it.
+  bool has_standby = false;   // Its commits wait for a synchronous standby.
 };
 
 // Thread-safe. Only Admit blocks, in `read_last_tx`.
@@ -49,6 +50,11 @@ class Lives {
 
   // Whether `origin` is the present server. Unlike Judge, this does not count as its answer.
   bool IsPresent(const Origin& origin);
+
+  // Notes whether the commits of `origin` wait for a synchronous standby. A reload changes that.
+  void NoteStandby(const Origin& origin, bool has_standby);
+  // Returns false only if `origin` is the present server, and its commits wait for no standby.
+  bool MayHaveStandby(const Origin& origin);
 
   // Notes where the journal of `origin` ended.
   void NoteLastTx(const Origin& origin, Tx tx);

@@ -2,22 +2,23 @@
 
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "engine/postgres/server_picker.h"
 
 namespace engine::postgres::inline libhalo {
 namespace {
 
 constexpr Duration kLongStatementTime = std::chrono::minutes(10);
 
-const Statement kLiftTimeoutsSql{"", R"sql(select pg_catalog.set_config(name, '0', true)
+// It lifts the timeouts, and keeps the parameters of a failed statement out of the server's log.
+const Statement kLongSettingsSql{"", R"sql(select pg_catalog.set_config(name, '0', true)
 from pg_catalog.pg_settings
-where name in ('statement_timeout',
+where name in ('statement_timeout', 'log_parameter_max_length_on_error',
   'idle_in_transaction_session_timeout', 'transaction_timeout'))sql"};
 
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Connection>> ConnectToFirst(const Options& options) {
-  ASSIGN_OR_RETURN(const auto servers,
-                   ParseAddress(options.url, options.insecure_tls, options.application_name));
+  ASSIGN_OR_RETURN(const auto servers, FindCurrentServers(options));
   absl::Status first_failure;
   for (const ServerParams& server : servers) {
     auto connection = Connection::Connect(server, Deadline::After(std::chrono::seconds(5)),
@@ -35,7 +36,7 @@ absl::Status LongTransaction::Begin(const Statement& begin, const std::vector<St
   for (const Statement& lock : locks) {
     RETURN_IF_ERROR(Run(lock).status());
   }
-  return Run(kLiftTimeoutsSql).status();
+  return Run(kLongSettingsSql).status();
 }
 
 absl::StatusOr<Result> LongTransaction::Run(const Statement& statement, Params params) {

@@ -9,7 +9,8 @@
 
 namespace engine::postgres::inline libhalo {
 
-// Connects once to the first server of the URL that answers, even to a standby or an old version.
+// Connects to the first server of the URL that answers and is no former primary, even to a standby
+// or an old version.
 absl::StatusOr<std::unique_ptr<Connection>> ConnectToFirst(const Options& options);
 
 class LongTransaction {

@@ -21,7 +21,7 @@
 #include "engine/postgres/address.h"
 #include "engine/postgres/barrier.h"
 #include "engine/postgres/exposure.h"
-#include "engine/postgres/rights.h"
+#include "engine/postgres/grants.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/session.h"
 #include "engine/postgres/sqlstate.h"
@@ -172,31 +172,6 @@ absl::Status ApplyPending(pqxx::transaction_base& work, const std::string& schem
   return CheckApplied(migrations, applied);
 }
 
-absl::Status Grant(pqxx::transaction_base& work, const std::string& schema,
-                   const std::string& role) {
-  if (work.exec("select 1 from pg_catalog.pg_roles where rolname = " + work.quote(role)).empty()) {
-    return absl::InvalidArgumentError(absl::StrFormat("role %s does not exist", role));
-  }
-  const std::string in = work.quote_name(schema);
-  const std::string to = " to " + work.quote_name(role);
-  work.exec("grant usage on schema " + in + to);
-  for (const auto& [rights, table] : kRights) {
-    if (HasTable(work, schema, table)) {
-      work.exec(absl::StrFormat("grant %s on %s.%s%s", rights, in, table, to));
-    }
-  }
-  if (HasTable(work, schema, "halo_beats")) {
-    work.exec("grant update (min_binary_schema) on " + in + ".halo_schema_migrations" + to);
-  }
-  for (const char* routine : kRoutines) {
-    const std::string name = in + "." + routine;
-    if (!work.exec("select pg_catalog.to_regproc(" + work.quote(name) + ")")[0][0].is_null()) {
-      work.exec(absl::StrFormat("grant execute on routine %s%s", name, to));
-    }
-  }
-  return absl::OkStatus();
-}
-
 struct Run {
   const std::vector<Migration>& migrations;
   const std::string& grant_to;
@@ -244,9 +219,13 @@ absl::Status RunAll(Connection& connection, pqxx::transaction_base& work, Run& r
   }
   run.cure_of_denial = CureOfDenial(work, run.schema);
   SetLocal(work, "search_path", work.quote_name(run.schema) + ", pg_temp");
+  const ObjectNames before = ListObjects(work, run.schema);
   RETURN_IF_ERROR(ApplyPending(work, run.schema, run.migrations, names));
+  if (!names.empty()) {
+    ResetRightsOfNewObjects(work, run.schema, before);
+  }
   if (!run.grant_to.empty()) {
-    RETURN_IF_ERROR(Grant(work, run.schema, run.grant_to));
+    RETURN_IF_ERROR(GrantToServer(work, run.schema, run.grant_to));
   }
   return CommitMigrations(connection, work, run, names);
 }
@@ -254,7 +233,6 @@ absl::Status RunAll(Connection& connection, pqxx::transaction_base& work, Run& r
 // A role that may not read the catalogues can still migrate, so a failure does not count.
 void WarnOfAccess(Connection& connection, const Run& run) {
   const auto warn = [&](pqxx::nontransaction& work) {
-    WarnOf(FindOutsideSearchPath(connection, work, run.schema));
     WarnOf(FindOtherRoles(work, run.schema, run.grant_to));
     WarnOf(FindRowSecurity(work, run.schema, run.grant_to));
     return absl::OkStatus();

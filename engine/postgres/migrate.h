@@ -30,16 +30,17 @@ struct MigrationLimits {
 // nothing. A process that ends midway leaves nothing behind. It reports what it applied only once
 // the synchronous standbys have that.
 //
-// A role in `grant_to` gets what a serving process needs: to read and append, no DDL. Tables are
-// made in the first schema of the search path, unless they are elsewhere already. It logs a warning
-// for each other role that can reach them, and revokes nothing. Blocks.
+// Tables are made in the first schema of the search path, unless a later one has them already.
+// Default privileges do not apply to the tables and routines that it makes. A role in `grant_to`
+// gets what a serving process needs: to read and append, no DDL. The roles of earlier runs get that
+// on what is new. It logs a warning for each other role that can reach the tables. Blocks.
 //
 // Fails with
 //   kInvalidArgument     the options or the URL, a role that does not exist
 //   kUnavailable         no database
 //   kDeadlineExceeded    another runner, or whoever uses the tables, took too long
 //   kFailedPrecondition  the database has other migrations under our numbers, a statement took
-//                        longer than it may, or the tables are outside the URL's search path
+//                        longer than it may, or the tables are outside the search path
 // and with the meaning of the server's error; nothing was changed then.
 absl::StatusOr<std::vector<std::string>> Migrate(const Options& options,
                                                  const std::string& grant_to = "");

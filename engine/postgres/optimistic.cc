@@ -63,6 +63,8 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
       }
     }
     deadline = deadline.EarlierOf(context_.Patience());
+    is_replicated_ =
+        GUARD("postgres.guess-replicated", context_.last_commit.Is(origin(), expected_.last_tx));
     std::vector<Step> call;
     call.push_back({context_.statements.append, Arguments(assumed, {rows, answers}, deadline)});
     const Duration sent = SystemClock().SinceBoot();
@@ -112,7 +114,8 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
       return Missed(*std::move(found));
     }
     context_.guesser.NoteAttempt(false, replied - sent);
-    context_.NoteCommit(origin(), expected_.last_tx, rows, reply.Bool(0, kHasStandby));
+    context_.NoteCommit(origin(), expected_.last_tx, rows,
+                        reply.Bool(0, kHasStandby) && (!rows.empty() || !is_replicated_), sent);
     return {{CommitOutcome::Kind::kCommitted, absl::OkStatus()}};
   }
 
@@ -147,8 +150,7 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
                     ? kNever
                     : guess_.clock.Earliest(SystemClock().SinceBoot() + deadline.Remaining()));
     params.Bool(GUARD_AGAINST("postgres.guess-standbys", lease_->must_be_synchronous()));
-    params.Bool(
-        GUARD("postgres.guess-replicated", context_.last_commit.Is(origin(), expected_.last_tx)));
+    params.Bool(is_replicated_);
     params.Int64(lease_->mark());
     const std::int64_t lock_ms = std::clamp<std::int64_t>(
         guess_.lifetime / std::chrono::milliseconds(1), 1, LimitsFor(deadline).lock_ms);
@@ -183,6 +185,7 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
   const Guess guess_;
   Timestamp clock_;
   LockedState expected_;
+  bool is_replicated_ = false;  // A call without rows then does not wait for the standby.
 };
 
 }  // namespace

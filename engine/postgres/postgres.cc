@@ -110,14 +110,17 @@ class PostgresEngine final : public Engine {
     return presence_.KeepBarrierRaised(deadline.EarlierOf(Deadline::After(request_timeout_)));
   }
 
+  // Fails as AdmitServer does.
+  absl::Status Admit(Connection& connection, Deadline deadline) {
+    return AdmitServer({connection, statements_, lives_, deadline});
+  }
+
   void BeginShutdown() override { shutdown_->Begin(); }
   std::string backend() const override { return "postgres"; }
 
  private:
   absl::StatusOr<std::unique_ptr<Connection>> Connect(const Connector& way, Deadline deadline) {
-    const auto admit = [this](Connection& connection, Deadline share) {
-      return AdmitServer({connection, statements_, lives_, share});
-    };
+    const auto admit = std::bind_front(&PostgresEngine::Admit, this);
     ASSIGN_OR_RETURN(auto connection, way.Connect(statements_, deadline, admit));
     RETURN_IF_ERROR(RegisterMissingStreams(*connection, statements_, catalogue_, deadline));
     return connection;
@@ -194,7 +197,6 @@ absl::StatusOr<std::string> PrepareSchema(Connection& connection, const Catalogu
     }
     schema = *found;
     ASSIGN_OR_RETURN(const std::vector<AppliedMigration> applied, ReadApplied(work, schema));
-    WarnOf(FindOutsideSearchPath(connection, work, schema));
     RETURN_IF_ERROR(CheckApplied(EmbeddedMigrations(), applied));
     RETURN_IF_ERROR(InsertCatalogue(work, schema, catalogue));
     work.exec("commit");
@@ -296,8 +298,12 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options&
       {{"schema", schema}, {"pooler", connection->pooled()}, {"direct", has_direct}});
   const bool listens = options.wake_ups && options.max_conns > kLeastConnections &&
                        (has_direct || !connection->pooled());
-  return std::make_unique<PostgresEngine>(std::move(catalogue), options, std::move(connector),
-                                          std::move(direct), schema, listens, std::move(shutdown));
+  auto opened =
+      std::make_unique<PostgresEngine>(std::move(catalogue), options, std::move(connector),
+                                       std::move(direct), schema, listens, std::move(shutdown));
+  // If this server goes away now, the engine must not fall back to a former primary.
+  RETURN_IF_ERROR(opened->Admit(*connection, Deadline::After(options.request_timeout)));
+  return opened;
 }
 
 }  // namespace engine::postgres::inline libhalo

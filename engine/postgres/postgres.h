@@ -82,7 +82,7 @@ using UrlReader = std::function<absl::StatusOr<std::string>()>;
 
 struct Options {
   // One connection URL (or libpq's `key=value` form), as read from a file: white space around it
-  // does not matter. Several hosts are tried in turn until one accepts writes.
+  // does not matter. Of several hosts, the newest one that accepts writes is used.
   std::string url;
   // The way to the same database past a pooler, for leases and wake-ups. Empty: `url`.
   std::string direct_url;
@@ -132,7 +132,9 @@ struct Options {
 //   kPermissionDenied    the role lacks rights on our tables
 //   kFailedPrecondition  the schema is behind (see migrate.h) or ahead, a stream of the
 //                        catalogue has another number there, the server cannot keep what we
-//                        promise (server_facts.h), or `direct_url` leads to another database
+//                        promise (server_facts.h), `direct_url` leads to another database, the
+//                        tables are outside the search path, or two hosts are primaries and neither
+//                        has a higher timeline
 absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options& options);
 
 }  // namespace engine::postgres::inline libhalo

@@ -10,6 +10,7 @@
 #include "engine/postgres/incarnation.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/schema.h"
+#include "engine/postgres/server_facts.h"
 #include "engine/postgres/write.h"
 
 namespace engine::postgres::inline libhalo {
@@ -17,6 +18,7 @@ namespace {
 
 // Nobody else writes our row; whoever sweeps it at this moment is done at once.
 constexpr Duration kPresenceLockTimeout = std::chrono::seconds(1);
+constexpr int kPingStandbyNames = kInRecovery + 1;
 
 }  // namespace
 
@@ -35,7 +37,7 @@ absl::StatusOr<PostgresPresence::Written> PostgresPresence::Write(const Pool::Le
                                                                   std::vector<Step> steps,
                                                                   Deadline deadline) {
   ASSIGN_OR_RETURN(const EpochStatements* epochs, statements_.EpochsFor(*lease, deadline));
-  std::vector<Step> all = {{statements_.ping, {}}, {epochs->note, {}}};
+  std::vector<Step> all = {{statements_.standby_ping, {}}, {epochs->note, {}}};
   AddRestoreCheck(*epochs, all);
   const std::size_t epoch_step = all.size();
   all.push_back({epochs->read, {}});
@@ -52,6 +54,7 @@ absl::StatusOr<PostgresPresence::Written> PostgresPresence::Write(const Pool::Le
     status = absl::UnavailableError("the database incarnation has no epoch");
   }
   RETURN_IF_ERROR(lease->CloseOnError(status));
+  lives_.NoteStandby(*origin, NamesAStandby(results[0].Bytes(0, kPingStandbyNames)));
   const Life life = {*origin, static_cast<std::uint64_t>(results[epoch_step].Int64(0, 0))};
   const std::int32_t journal_oid = results[0].Int32(0, kJournalOid);
   results.erase(results.begin(), results.end() - std::ssize(steps));

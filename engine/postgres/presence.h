@@ -2,7 +2,7 @@
 //
 // A beat is one transaction in one round trip. It notes the life, removes old rows, writes ours and
 // reads the others'. It also reads the migrations, and so notices when a restore or a newer release
-// has changed them.
+// has changed them. It tells Lives whether the server has a synchronous standby now.
 
 #pragma once
 

@@ -69,6 +69,12 @@ std::string ListOfSchemas(const std::vector<std::string>& schemas) {
   return list;
 }
 
+std::string SearchPathText(const Connection& connection, pqxx::transaction_base& work) {
+  return connection.search_path().has_value()
+             ? ListOfSchemas(*connection.search_path())
+             : work.exec("show search_path")[0][0].as<std::string>();
+}
+
 absl::Status MissingMigrationError(const Migration& missing,
                                    const std::vector<AppliedMigration>& applied) {
   constexpr int kSchemaOfRelease040 = 5;
@@ -94,20 +100,18 @@ absl::StatusOr<std::optional<std::string>> FindSchema(const Connection& connecti
   if (found.first_in_path.has_value() || found.all.empty()) {
     return found.first_in_path;
   }
-  if (GUARD_AGAINST("postgres.search-path", connection.search_path().has_value())) {
-    return absl::FailedPreconditionError(absl::StrFormat(
-        "the database URL or PGOPTIONS has the search path %s, but Halo's tables are in %s; name "
-        "that schema to use its store, or run %s with this URL to make another",
-        ListOfSchemas(*connection.search_path()), ListOfSchemas(found.all),
-        CuresOfProgram().new_store));
+  if (GUARD("postgres.search-path", false)) {
+    return std::optional(found.all.front());
   }
-  if (found.all.size() > 1) {
-    return absl::FailedPreconditionError(absl::StrFormat(
-        "the schemas %s each have a store, and the search path names none of them; add "
-        "options=-csearch_path%%3DSCHEMA to the database URL",
-        ListOfSchemas(found.all)));
-  }
-  return std::optional(found.all.front());
+  const bool is_named = connection.search_path().has_value();
+  return absl::FailedPreconditionError(absl::StrFormat(
+      "%s has the search path %s, but Halo's tables are in %s; %s to use its store, or run %s with "
+      "this URL to make another",
+      is_named ? "the database URL or PGOPTIONS" : "the role", SearchPathText(connection, work),
+      ListOfSchemas(found.all),
+      is_named ? "name that schema"
+               : "name that schema in the database URL with options=-csearch_path%3DSCHEMA",
+      CuresOfProgram().new_store));
 }
 
 absl::StatusOr<std::string> SchemaForNewStore(const Connection& connection,
@@ -118,24 +122,9 @@ absl::StatusOr<std::string> SchemaForNewStore(const Connection& connection,
     return absl::FailedPreconditionError(absl::StrFormat(
         "the search path (%s) has no schema for Halo's tables; create one, or grant the role USAGE "
         "and CREATE on it",
-        connection.search_path().has_value()
-            ? ListOfSchemas(*connection.search_path())
-            : work.exec("show search_path")[0][0].as<std::string>()));
+        SearchPathText(connection, work)));
   }
   return usable[0][0].as<std::string>();
-}
-
-std::vector<Concern> FindOutsideSearchPath(const Connection& connection,
-                                           pqxx::transaction_base& work,
-                                           const std::string& schema) {
-  if (ReadSchemas(connection, work).first_in_path.has_value()) {
-    return {};
-  }
-  return {Concern{
-      absl::StrFormat("Halo uses the store in the schema \"%s\", outside the role's search path",
-                      schema),
-      absl::StrFormat("add that schema to the search path if you mean this store; %s makes another",
-                      CuresOfProgram().new_store)}};
 }
 
 absl::Status CheckSearchPath(Connection& connection, const std::string& schema, Deadline deadline) {

@@ -13,7 +13,6 @@
 
 #include "engine/journal.h"
 #include "engine/postgres/connection.h"
-#include "engine/postgres/inspect.h"
 #include "engine/postgres/migration_file.h"
 #include "engine/postgres/pqxx_shim.h"
 
@@ -22,10 +21,8 @@ namespace engine::postgres::inline libhalo {
 // The functions that take `work` send simple queries only, for the reason that migrate.cc gives.
 // Their search path is that of the connection's URL, or else that of the session.
 
-// Where the tables are: the first schema of the search path that has all of ours. If the URL names
-// no path, the only such schema of the database counts too. Empty when the database has none.
-//
-// Fails with kFailedPrecondition when it has some, and none of them counts.
+// Returns the first schema of the search path that has all of our tables, or nothing if no schema
+// of the database has them. Fails with kFailedPrecondition if they are only outside the path.
 absl::StatusOr<std::optional<std::string>> FindSchema(const Connection& connection,
                                                       pqxx::transaction_base& work);
 
@@ -33,10 +30,6 @@ absl::StatusOr<std::optional<std::string>> FindSchema(const Connection& connecti
 // Fails with kFailedPrecondition if there is none.
 absl::StatusOr<std::string> SchemaForNewStore(const Connection& connection,
                                               pqxx::transaction_base& work);
-
-// Says so if FindSchema has found `schema` outside the search path.
-std::vector<Concern> FindOutsideSearchPath(const Connection& connection,
-                                           pqxx::transaction_base& work, const std::string& schema);
 
 // Fails with kFailedPrecondition if the connection's URL names a search path without `schema`.
 absl::Status CheckSearchPath(Connection& connection, const std::string& schema, Deadline deadline);

@@ -29,16 +29,16 @@ const Statement& kFactsSql = *new Statement{
     " pg_catalog.current_setting('session_replication_role'),"
     " (extract(epoch from pg_catalog.current_setting('statement_timeout')::pg_catalog.interval)"
     " * 1000)::int4, pg_catalog.pg_is_in_recovery(),"
-    " coalesce(pg_catalog.current_setting('neon.timeline_id', true), '') <> ''"};
+    " coalesce(pg_catalog.current_setting('neon.timeline_id', true), '') <> '',"
+    " coalesce(pg_catalog.current_setting('log_parameter_max_length_on_error', true), '0') <> '0'"};
 
-// If the search path has no journal, any one counts, because FindSchema may choose it.
+// If the search path has no journal, any one counts, because a pooler can drop the URL's path.
 const Statement& kSubscriberSql =
     *new Statement{.name = "",
                    .sql =
                        "select exists (select from pg_catalog.pg_subscription_rel r"
-                       " join pg_catalog.pg_subscription s on s.oid = r.srsubid"
                        " join pg_catalog.pg_class c on c.oid = r.srrelid"
-                       " where s.subenabled and c.relname = 'halo_journal'"
+                       " where c.relname = 'halo_journal'"
                        " and c.oid = coalesce(pg_catalog.to_regclass('halo_journal'), c.oid))",
                    .is_optional = true};
 
@@ -51,6 +51,10 @@ std::string OurCommit(const ServerFacts& facts) {
 
 bool NamesAStandby(std::string_view synchronous_standby_names) {
   return synchronous_standby_names.find_first_not_of(" \t") != std::string_view::npos;
+}
+
+bool ServerFacts::takes_writes() const {
+  return !in_recovery && !is_subscriber && default_transaction_read_only != "on";
 }
 
 bool ServerFacts::has_synchronous_standby() const {
@@ -81,6 +85,7 @@ absl::StatusOr<ServerFacts> ReadFacts(Connection& connection, Deadline deadline)
   facts.statement_timeout_ms = row.Int32(0, 10);
   facts.in_recovery = row.Bool(0, 11);
   facts.is_neon = row.Bool(0, 12);
+  facts.logs_failed_parameters = row.Bool(0, 13);
   facts.is_subscriber = outcome.status.ok() && outcome.results[1].Bool(0, 0);
   return facts;
 }

@@ -34,7 +34,9 @@ struct ServerFacts {
   bool in_recovery = false;
   bool is_subscriber = false;  // See IsSubscriber; false if the server does not tell.
   bool is_neon = false;
+  bool logs_failed_parameters = false;  // log_parameter_max_length_on_error is not 0.
 
+  bool takes_writes() const;
   bool has_synchronous_standby() const;
   // Whether a crash of its machine loses no commit.
   bool is_durable() const;
@@ -44,11 +46,11 @@ bool NamesAStandby(std::string_view synchronous_standby_names);
 
 absl::StatusOr<ServerFacts> ReadFacts(Connection& connection, Deadline deadline);
 
-// Returns whether an enabled logical subscription fills the journal. Such a database takes writes,
-// but is a standby to us. Fails with kUnimplemented if the role may not see subscriptions.
+// Returns whether a logical subscription, enabled or not, has the journal. Such a database takes
+// writes, but is a standby to us. Fails with kUnimplemented if the role may not see subscriptions.
 absl::StatusOr<bool> IsSubscriber(Connection& connection, Deadline deadline);
 inline constexpr char kSubscriberMessage[] =
-    "a subscription fills the journal, so the database is a standby";
+    "a subscription fills the journal, so the database is a standby until that is dropped";
 
 // Whether we can keep what we promise there. Fails with kFailedPrecondition for
 //   - a server older than Postgres 14,

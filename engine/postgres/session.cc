@@ -91,6 +91,7 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::ConnectBare(
   std::unique_ptr<Connection> connection = std::move(picked.connection);
   const ServerFacts& facts = picked.facts;
   connection->set_pooled(IsPooled(*connection, facts, pooler_));
+  connection->set_hides_calls(connection->pooled() && facts.logs_failed_parameters);
   connection->set_must_be_synchronous(require_synchronous_);
   const ShownFacts shown = Show(facts);
   if (stats_->facts() != shown) {

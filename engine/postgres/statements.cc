@@ -216,6 +216,9 @@ constexpr std::string_view kPingSql =
     "select pg_catalog.pg_postmaster_start_time(),"
     " pg_catalog.to_regclass('@JOURNAL@')::pg_catalog.oid, pg_catalog.pg_is_in_recovery()";
 
+constexpr std::string_view kStandbyNamesSql =
+    "pg_catalog.current_setting('synchronous_standby_names')";
+
 constexpr std::string_view kLastTxSql =
     "select coalesce(max(t.tx), 0) from @SCHEMA@.halo_streams s, lateral (select j.tx"
     " from @JOURNAL@ j where j.stream_id = s.stream_id order by j.position desc limit 1) t";
@@ -226,9 +229,6 @@ constexpr std::string_view kLifeSql =
     "(select c.system_identifier, @TIMELINE@ as timeline,"
     " pg_catalog.pg_postmaster_start_time() as server_start"
     " from pg_catalog.pg_control_system() c)";
-constexpr std::string_view kTimelineSql =
-    "('x' || pg_catalog.substr(pg_catalog.pg_walfile_name("
-    "pg_catalog.pg_current_wal_insert_lsn()), 1, 8))::bit(32)::int4";
 
 // A new life gets a greater epoch than all before it. Those that were lost with a failover or a
 // restore cannot be seen; they are passed all the same, because an epoch is not less than the
@@ -403,7 +403,8 @@ EpochStatements EpochsWith(std::string_view timeline, const std::string& quoted_
   const std::string_view is_copy = GUARD("postgres.copy-epoch", false) ? "false" : kIsCopySql;
   return {make(Replace(Replace(kNoteEpochSql, "@DATABASE@", kDatabaseSql), "@IS_COPY@", is_copy)),
           make(kNoteRestoreSql), make(kEpochSql),
-          make(std::string(kPingSql) + ", l.system_identifier, l.timeline from @LIFE@ l"),
+          make(std::string(kPingSql) + ", l.system_identifier, l.timeline, " +
+               std::string(kStandbyNamesSql) + " from @LIFE@ l"),
           make(kLeaseAcquireSql)};
 }
 
@@ -463,6 +464,7 @@ Statements::Statements(const std::string& schema_name)
   rollback = {"", "rollback"};
   ping = {"halo_ping", ForSchema(kPingSql, quoted)};
   timed_ping = {"", ping.sql + ForSchema(", pg_catalog.transaction_timestamp(), @NOW@", quoted)};
+  standby_ping = {"", ping.sql + ", " + std::string(kStandbyNamesSql)};
   last_tx = {"", ForSchema(kLastTxSql, quoted)};
   SetRoutines(quoted);
   SetLeases(quoted);

@@ -76,7 +76,8 @@ struct Setting {
 // large. Plans with parameters are made once: planning would cost more than running.
 //
 // A policy that hides rows from us is an error, not an empty journal. The triggers of the version
-// barrier know a release by halo.feature_level, for which this one sends its schema.
+// barrier know a release by halo.feature_level, for which this one sends its schema. A statement
+// that fails must not write users' data to the server's log.
 inline constexpr Setting kPins[] = {{"enable_indexscan", "on"},
                                     {"enable_nestloop", "on"},
                                     {"enable_seqscan", "off"},
@@ -85,12 +86,18 @@ inline constexpr Setting kPins[] = {{"enable_indexscan", "on"},
                                     {"plan_cache_mode", "force_generic_plan"},
                                     {"jit", "off"},
                                     {"row_security", "off"},
+                                    {"log_parameter_max_length_on_error", "0"},
                                     {"halo.feature_level", "8"},
                                     {"client_min_messages", "warning"}};
 
 // Returns an expression that switches transaction_timeout off on servers that have it (from 17 on).
 // `local` is "true" for the transaction, "false" for the session.
 std::string NoTransactionTimeoutSql(std::string_view local);
+
+// This expression is the timeline of a server that is no standby.
+inline constexpr std::string_view kTimelineSql =
+    "('x' || pg_catalog.substr(pg_catalog.pg_walfile_name("
+    "pg_catalog.pg_current_wal_insert_lsn()), 1, 8))::bit(32)::int4";
 
 inline const Statement& kListenSql = *new Statement{"", "listen halo_journal"};
 inline const Statement& kNotifySql = *new Statement{"", "notify halo_journal"};
@@ -170,8 +177,9 @@ struct Statements {
   Statement applied;      // Which migrations were.
   Statement commit;
   Statement rollback;
-  Statement ping;        // Server start, journal's oid, in recovery.
-  Statement timed_ping;  // As `ping`, then when the transaction began, and the time.
+  Statement ping;          // Server start, journal's oid, in recovery.
+  Statement timed_ping;    // As `ping`, then when the transaction began, and the time.
+  Statement standby_ping;  // It adds synchronous_standby_names to `ping`.
   Statement last_tx;
 
   EpochStatements epochs;

@@ -76,10 +76,11 @@ CommitOutcome UnknownOutcome(std::string_view why) {
 }
 
 void WriteContext::NoteCommit(const Origin& origin, Tx last_tx, std::span<const Record> rows,
-                              bool has_standby) const {
+                              bool waited_for_standby, Duration sent) const {
   last_tx = rows.empty() ? last_tx : rows.back().tx;
-  if (has_standby) {
-    last_commit.Set(origin, last_tx);
+  if (waited_for_standby) {
+    last_commit.Set(origin, last_tx, sent);
+    lives.NoteStandby(origin, true);
   }
   lives.NoteLastTx(origin, last_tx);
   guesser.SawRows(origin, rows);
@@ -314,9 +315,10 @@ CommitOutcome PostgresTransaction::CommitWhile(Deadline deadline,
   }
   std::vector<Step> steps;
   const std::optional<Timestamp> latest = rows_.empty() ? std::nullopt : OnServer(deadline);
+  const bool waits_for_standby = rows_.empty() ? MayLackStandby() : NamesAStandby(standby_names_);
   if (!rows_.empty()) {
     AddInserts(steps);
-  } else if (!GUARD("postgres.await-standby", !MayLackStandby())) {
+  } else if (GUARD_AGAINST("postgres.await-standby", waits_for_standby)) {
     steps.push_back({statements_.await_standby, {}});
   }
   // An error after an earlier COMMIT can have left its cursor in the pooler's session.
@@ -341,7 +343,7 @@ CommitOutcome PostgresTransaction::CommitWhile(Deadline deadline,
     context_.notifier->Request();  // An unknown outcome may be a commit too.
   }
   if (outcome.kind == CommitOutcome::Kind::kCommitted) {
-    context_.NoteCommit(ends_.origin, ends_.last_tx, rows_, NamesAStandby(standby_names_));
+    context_.NoteCommit(ends_.origin, ends_.last_tx, rows_, waits_for_standby, began_);
   }
   open_ = false;
   return outcome;

@@ -35,8 +35,9 @@ struct WriteContext {
 
   Deadline Patience() const { return Deadline::After(request_timeout); }
   // Notes that `origin` acknowledged a commit of `rows`, which can be none, on top of `last_tx`.
+  // `sent` is a boot time from before the commit.
   void NoteCommit(const Origin& origin, Tx last_tx, std::span<const Record> rows,
-                  bool has_standby) const;
+                  bool waited_for_standby, Duration sent) const;
 };
 
 CommitOutcome UnknownOutcome(std::string_view why);

@@ -7,7 +7,7 @@ Lane::Lane(Journal& journal, std::unique_ptr<Follower> follower, CoalescerOption
     : follower_(std::move(follower)),
       coalescer_(journal, *follower_, std::move(options)),
       rebuilder_(journal, *follower_, {.refolded = [this, refolded = std::move(refolded)] {
-                   coalescer_.Join([](const absl::StatusOr<ViewPtr>&) {});
+                   coalescer_.JoinUnproven([](const absl::StatusOr<ViewPtr>&) {});
                    if (refolded) {
                      refolded();
                    }
@@ -17,7 +17,7 @@ void Lane::Wake() {
   if (wakes_->fetch_add(1) > 0) {
     return;
   }
-  coalescer_.Join([this, wakes = wakes_](const absl::StatusOr<ViewPtr>& view) {
+  coalescer_.JoinUnproven([this, wakes = wakes_](const absl::StatusOr<ViewPtr>& view) {
     // A later call may stand for a commit that this catch-up did not see.
     if (wakes->exchange(0) > 1 && view.ok()) {
       Wake();

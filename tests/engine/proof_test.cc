@@ -63,6 +63,16 @@ TEST_F(ProofTest, AnObjectionDeniesWhoeverAnswers) {
   EXPECT_OK(proof_.Check(ours_));
 }
 
+TEST_F(ProofTest, AnObjectionDoesNotMakeAServerAFormerPrimary) {
+  proof_.SetObjection(absl::UnavailableError("replicas differ"));
+  std::optional<absl::Status> told;
+  proof_.Ask(ours_, [&](const absl::Status& status) { told = status; }, Proof::Claim::kPrimary);
+  EXPECT_EQ(told, std::nullopt);
+  proof_.Acknowledged(ours_, clock_.SinceBoot());
+  EXPECT_EQ(told, absl::OkStatus());
+  EXPECT_FALSE(proof_.Check(other_, Proof::Claim::kPrimary).ok());
+}
+
 TEST_F(ProofTest, WhoAsksTooEarlyIsToldByTheNextCommit) {
   int wanted = 0;
   proof_.SetOnWanted([&] { ++wanted; });

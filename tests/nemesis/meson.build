@@ -14,6 +14,13 @@ nemesis_leader_test = executable('nemesis_leader_test', files('paused_leader_tes
 test('nemesis_leader', nemesis_leader_test, protocol: 'gtest', suite: ['nemesis', 'library'],
   is_parallel: false, timeout: 300, priority: 2)
 
+nemesis_primary_test = executable('nemesis_primary_test', files('former_primary_test.cc'),
+  override_options: unoptimised,
+  dependencies: [engine_support_dep, postgres_support_dep, engine_postgres_dep, store_dep, pq_dep,
+                 pqxx_dep])
+test('nemesis_primary', nemesis_primary_test, protocol: 'gtest', suite: ['nemesis', 'library'],
+  is_parallel: false, timeout: 300, priority: 2)
+
 subdir('next')
 subdir('sweep')
 

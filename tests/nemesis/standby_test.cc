@@ -22,6 +22,7 @@ using support::TestStore;
 using testing::HasSubstr;
 
 constexpr int kStandbyReaders = 1000;
+constexpr char kClusterList[] = "/api/hyperfleet/v1/clusters";
 
 bool Becomes(const std::function<bool()>& condition) {
   return support::WaitFor(condition, Patience(), std::chrono::milliseconds(20));
@@ -85,8 +86,8 @@ class SynchronousStandbyTest : public testing::Test {
   std::unique_ptr<Replicas> replicas_;
 };
 
-// What docs/operations.md says of it.
-TEST_F(SynchronousStandbyTest, WithoutTheStandbyNothingIsAcknowledgedAndAllIsReadUntilItIsBack) {
+// What docs/operate/failures.md says of it.
+TEST_F(SynchronousStandbyTest, WithoutTheStandbyNothingIsAcknowledgedAndOnlyOldDataIsRead) {
   ASSERT_NO_FATAL_FAILURE(Serve({"--require-synchronous"}));
   ASSERT_TRUE(replicas_->Kill(0, "kept"));
   standby_->Kill();
@@ -103,12 +104,15 @@ TEST_F(SynchronousStandbyTest, WithoutTheStandbyNothingIsAcknowledgedAndAllIsRea
              ready->body.find("synchronous standby that does not answer") != std::string::npos;
     })) << replicas_->Get(i, "/readyz")->body;
     EXPECT_FALSE(replicas_->Killed(i).ok()) << "nothing is proven";
-    ASSERT_OK_AND_ASSIGN(const auto resources, replicas_->Get(i, "/api/hyperfleet/v1/clusters"));
-    EXPECT_EQ(resources.status, 200) << resources.body;
+    EXPECT_EQ(replicas_->Get(i, kClusterList)->status, 503);
+    EXPECT_EQ(replicas_->Get(i, std::string(kClusterList) + "?freshness=cached")->status, 200);
+    EXPECT_THAT(replicas_->Get(i, "/api/v1/audit")->Header("x-halo-stale"),
+                testing::MatchesRegex("[1-9][0-9]*"));
   }
   ASSERT_OK(standby_->StartAgain());
   ASSERT_TRUE(replicas_->WaitUntilReady());
   EXPECT_TRUE(replicas_->Kill(1, "later"));
+  EXPECT_EQ(replicas_->Get(0, kClusterList)->status, 200);
   ASSERT_OK_AND_ASSIGN(const Names killed, replicas_->Killed(0));
   EXPECT_TRUE(killed.contains("kept") && killed.contains("later"));
   EXPECT_FALSE(killed.contains("behind"));
@@ -130,8 +134,10 @@ TEST_F(SynchronousStandbyTest, AKillThatOnlyThePrimaryHasIsAcknowledgedByNoRepli
   }
   ASSERT_OK(primary_->Stop(support::StopMode::kFast));
   ASSERT_OK(primary_->StartAgain());
-  ASSERT_TRUE(
-      Becomes([&] { return replicas_->Get(1, "/api/hyperfleet/v1/clusters")->status == 200; }));
+  ASSERT_TRUE(Becomes([&] {
+    const auto cached = replicas_->Get(1, "/api/v1/audit?freshness=cached");
+    return cached->body.find("perhaps") != std::string::npos;
+  }));
   EXPECT_FALSE(replicas_->Kill(1, "perhaps"));
   ASSERT_OK(standby_->StartAgain());
   ASSERT_TRUE(replicas_->WaitUntilReady());
@@ -166,8 +172,8 @@ TEST_F(SynchronousStandbyTest, WrongTokensFromManyAddressesStayWithinTheLimitOfS
             .value());
   };
   EXPECT_LE(sessions("true"), 2 * 10);
-  ASSERT_OK_AND_ASSIGN(const auto resources, replicas_->Get(0, "/api/hyperfleet/v1/clusters"));
-  EXPECT_EQ(resources.status, 200) << resources.body;
+  ASSERT_OK(standby_->StartAgain());
+  EXPECT_TRUE(Becomes([&] { return replicas_->Get(0, kClusterList)->status == 200; }));
 }
 
 // An administrator takes the names away under open connections: what is written from then on could

@@ -114,7 +114,6 @@ void JudgeConcerns(const Inspection& found, Findings& findings) {
   add(Grade::kFail, "rights", found.row_security);
   add(Grade::kWarn, "rights", found.other_roles);
   add(Grade::kWarn, "database", found.logged_parameters);
-  add(Grade::kWarn, "database", found.outside_search_path);
 }
 
 }  // namespace

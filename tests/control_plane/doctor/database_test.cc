@@ -74,7 +74,7 @@ TEST_F(ForeignPostgresTest, ASecondTenantGetsAStoreOfItsOwn) {
             HasSubstr(R"(PGOPTIONS has the search path "two", but Halo's tables are in "one")"));
   EXPECT_THAT(Migrate(two), is_refused);
   EXPECT_THAT(Check(two), AllOf(is_refused, Not(HasSubstr("--grant-to"))));
-  EXPECT_THAT(Check(), AllOf(StartsWith("0 "), HasSubstr("outside the role's search path")));
+  EXPECT_THAT(Check(), AllOf(StartsWith("1 "), HasSubstr("options=-csearch_path%3DSCHEMA")));
   EXPECT_THAT(Migrate(two, "--new-store"), AllOf(StartsWith("0 "), HasSubstr("applied 0001"),
                                                  HasSubstr(R"(in the schema "two")")));
   EXPECT_THAT(Check(two), AllOf(StartsWith("0 "), Not(HasSubstr("search path"))));

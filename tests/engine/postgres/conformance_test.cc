@@ -96,8 +96,8 @@ Database RowsOnly() {
 }
 
 support::PgBouncer& Bouncer() {
-  static const std::unique_ptr<support::PgBouncer> bouncer =
-      Must(support::PgBouncer::Start(SharedCluster()));
+  static const std::unique_ptr<support::PgBouncer> bouncer = Must(support::PgBouncer::Start(
+      SharedCluster(), {.settings = {{"ignore_startup_parameters", "options"}}}));
   return *bouncer;
 }
 
@@ -120,17 +120,18 @@ void MakeHostile(const std::string& url) {
   }
 }
 
+constexpr char kPublicPath[] = "&options=-csearch_path%3Dpublic";
+
 Database Hostile() {
   const Database rows_only = RowsOnly();
   MakeHostile(rows_only.admin_url);
   // The cleanup between tests may have to wait for a session that is still closing.
-  return {rows_only.admin_url + "&options=-csearch_path%3Dpublic%20-clock_timeout%3D0",
-          rows_only.url};
+  return {rows_only.admin_url + kPublicPath + "%20-clock_timeout%3D0", rows_only.url + kPublicPath};
 }
 
 Database HostilePooled() {
   const Database hostile = Hostile();
-  return {hostile.admin_url, Bouncer().Through(hostile.url)};
+  return {hostile.admin_url, Bouncer().Through(hostile.url) + kPublicPath};
 }
 
 StoreFactory Way(const std::string& name, Database (*make)()) {

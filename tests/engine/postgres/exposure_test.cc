@@ -1,11 +1,13 @@
 // The warnings of other roles that reach the tables, and of settings that log what Halo sends.
 
+#include <absl/strings/str_format.h>
 #include <gmock/gmock.h>
 
 #include "engine/postgres/loader.h"
 #include "engine/postgres/sql_pool.h"
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/logs.h"
+#include "tests/support/pgbouncer.h"
 
 namespace engine::postgres::inline libhalo {
 namespace {
@@ -56,6 +58,17 @@ class ExposureTest : public testing::Test {
     return Warnings();
   }
 
+  // Returns the tables and routines on which the role has any right.
+  std::string ReachedBy(const std::string& role) const {
+    constexpr char kSql[] = R"sql(select string_agg(name, ' ' order by name) from (
+      select relname from pg_class where relname ~ '^halo_' and relkind = 'r'
+        and (has_any_column_privilege('%1$s', oid, 'select, insert, update')
+          or has_table_privilege('%1$s', oid, 'delete, truncate, trigger'))
+      union select proname from pg_proc where proname ~ '^halo_'
+        and has_function_privilege('%1$s', oid, 'execute')) reached(name))sql";
+    return support::SqlValue(url_, absl::StrFormat(kSql, role)).value();
+  }
+
   // Runs the commands that the warnings quote.
   void Cure(const std::vector<std::string>& warnings) const {
     for (const std::string& line : warnings) {
@@ -87,17 +100,29 @@ TEST_F(ExposureTest, AHostThatHidesOtherTenantsStillMigratesAndServes) {
   EXPECT_OK(store->presence().Beat({"a", {}, {}}, Soon()));
 }
 
-TEST_F(ExposureTest, MigrateNamesARoleWithDefaultPrivilegesAndRevokesNothing) {
+TEST_F(ExposureTest, DefaultPrivilegesReachNoNewTableOrRoutine) {
   Run("alter default privileges for role owner in schema public grant all on tables to anon;"
+      "alter default privileges for role owner grant all on routines to anon;"
+      R"(alter default privileges for role owner grant select on tables to public, app;
+         alter default privileges for role owner grant all on tables to "o'dd ""one"
+           with grant option;)"
       "set role owner; create table halo_theirs ()");
-  const std::vector<std::string> warnings = WarningsOfMigrate("app");
-  ASSERT_THAT(warnings, ElementsAre(HasSubstr("from anon")));
-  EXPECT_OK(support::Sql(As("anon").url, "delete from halo_journal"));
-  Cure(warnings);
-  EXPECT_THAT(WarningsOfMigrate(), IsEmpty());
-  EXPECT_FALSE(support::Sql(As("anon").url, "table halo_journal").ok());
-  EXPECT_OK(support::Sql(As("anon").url, "table halo_theirs"));
+  EXPECT_THAT(WarningsOfMigrate("app"), IsEmpty());
+  EXPECT_EQ(ReachedBy("anon"), "halo_theirs");
   EXPECT_THAT(WarningsOfOpen(), IsEmpty());
+
+  Run("grant select on halo_kv to anon");
+  EXPECT_THAT(WarningsOfMigrate(), ElementsAre(HasSubstr("from anon")));
+  EXPECT_EQ(ReachedBy("anon"), "halo_kv halo_theirs") << "somebody meant this right";
+}
+
+TEST_F(ExposureTest, AnUpgradeGivesItsNewTablesAndRoutinesToTheServersAlone) {
+  ASSERT_OK(MigrateTo(MigrationsUpTo(5), As("owner"), "app"));
+  Run("alter default privileges for role owner grant all on tables to anon");
+  EXPECT_THAT(WarningsOfMigrate(), IsEmpty());
+  EXPECT_EQ(ReachedBy("anon"), "");
+  ASSERT_OK_AND_ASSIGN(const auto store, Open(conformance::Streams(), As("app")));
+  EXPECT_OK(store->presence().Beat({"a", {}, {}}, Soon()));
 }
 
 TEST_F(ExposureTest, EachWayToTheTablesIsNamedWithTheCommandThatEndsIt) {
@@ -132,7 +157,7 @@ TEST_F(ExposureTest, TheStartNamesEachSettingThatLogsParameters) {
   for (const std::string setting :
        {"log_min_duration_statement = 250", "log_min_duration_statement = 0",
         "log_statement = 'mod'", "log_statement = 'all'", "log_min_duration_sample = 100",
-        "log_transaction_sample_rate = 0.01", "log_parameter_max_length_on_error = 64"}) {
+        "log_transaction_sample_rate = 0.01"}) {
     Alter("database %s set " + setting);
     const std::vector<std::string> warnings = WarningsOfOpen();
     EXPECT_THAT(warnings, ElementsAre(HasSubstr(setting.substr(0, setting.find(' ')))));
@@ -143,6 +168,46 @@ TEST_F(ExposureTest, TheStartNamesEachSettingThatLogsParameters) {
   Alter("database %s set log_statement = 'ddl'");
   Alter("database %s set log_duration = on");
   EXPECT_THAT(WarningsOfOpen(), IsEmpty());
+}
+
+TEST_F(ExposureTest, AFailedStatementLogsNoParameters) {
+  ASSERT_THAT(WarningsOfMigrate("app"), IsEmpty());
+  Alter("database %s set log_parameter_max_length_on_error = -1");
+  Run("create function refuse() returns trigger language plpgsql as 'begin raise ''no''; end';"
+      "create trigger refuse before insert on halo_journal execute function refuse()");
+  const auto pooler = support::PgBouncer::Start(*cluster_).value();
+  const std::string pooled = pooler->Through(url_);
+  for (const std::string& url : {As("app").url, pooled}) {
+    Options options = OptionsFor(url);
+    options.streak_pause = std::chrono::seconds(20);
+    const auto store = Open(conformance::Streams(), options).value();
+    auto locked = store->journal().Begin(Soon()).value();
+    support::RowBuilder rows(locked->Read({}).value());
+    rows.Add(support::kEvents, "", "hidden");
+    ASSERT_OK(locked->Append(rows.rows(), {}));
+    EXPECT_EQ(locked->Commit(Soon()).kind, CommitOutcome::Kind::kFailed);
+    locked.reset();
+    for (const char* payload : {"hidden", "hidden again"}) {
+      ASSERT_OK(store->journal().Tails(Soon()));
+      const auto optimistic = store->journal().BeginOptimistic();
+      ASSERT_NE(optimistic, nullptr);
+      support::RowBuilder guessed(optimistic->expected());
+      guessed.Add(support::kEvents, "", payload);
+      EXPECT_THAT(optimistic->Commit(guessed.rows(), Soon(), [] {}).why.ToString(),
+                  HasSubstr("P0001"));
+    }
+    EXPECT_EQ(cluster_->ServerLog().find("68696464656e"), std::string::npos) << url;
+  }
+  const auto loader = BeginLoad(conformance::Streams(), As("postgres")).value();
+  EXPECT_FALSE(loader
+                   ->AddRecords({{.stream = support::kEvents,
+                                  .key = {},
+                                  .at = {},
+                                  .payload = Payload(std::string("hidden"))}})
+                   .ok());
+  EXPECT_EQ(cluster_->ServerLog().find("68696464656e"), std::string::npos);
+  EXPECT_EQ(support::SqlValue(pooled, "show log_parameter_max_length_on_error").value(), "-1");
+  EXPECT_THAT(Warnings(), IsEmpty());
 }
 
 TEST_F(ExposureTest, TheCureKeepsASecretOutOfTheLog) {

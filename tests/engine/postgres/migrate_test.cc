@@ -224,7 +224,6 @@ TEST_F(MigrateTest, TablesAreFoundWhereTheyAre) {
   const std::string with = url_ + "&options=-csearch_path%3D";
   ASSERT_OK(Migrate(OptionsFor(with + "%22odd%5C%20%22%22name%22")));
   EXPECT_OK(Open(conformance::Streams(), OptionsFor(with + "decoy,%22odd%5C%20%22%22name%22")));
-  EXPECT_OK(Open(conformance::Streams(), OptionsFor(url_)));
   ASSERT_OK_AND_ASSIGN(const std::string streams,
                        SqlValue(url_, "select count(*) from \"odd \"\"name\".halo_streams"));
   EXPECT_EQ(streams, "3");

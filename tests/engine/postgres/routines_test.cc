@@ -114,7 +114,8 @@ TEST_F(RoutinesTest, MigratingFromSchema5LetsTheLockHolderFinish) {
 
 TEST_F(RoutinesTest, TheyFollowARenamedSchemaAndPassOverOtherTablesOfTheSameName) {
   Run("alter schema public rename to \"odd \"\"name\"; create schema public;"
-      " create table public.halo_journal (a int)");
+      " create table public.halo_journal (a int); alter database " +
+      Value("select current_database()") + " set search_path = public, \"odd \"\"name\"");
   const auto pooler = support::PgBouncer::Start(support::SharedCluster()).value();
   EXPECT_TRUE(UsesRoutines(url()));
   EXPECT_TRUE(UsesRoutines(pooler->Through(url())));

@@ -8,7 +8,6 @@
 #include "engine/postgres/loader.h"
 #include "engine/postgres/sql_pool.h"
 #include "tests/engine/postgres/fixture.h"
-#include "tests/support/logs.h"
 #include "tests/support/pgbouncer.h"
 
 namespace engine::postgres::inline libhalo {
@@ -79,17 +78,21 @@ TEST_F(SearchPathTest, ThePathIsReadAsPostgresReadsIt) {
   EXPECT_OK(store->CheckReady(Soon()));
 }
 
-TEST_F(SearchPathTest, AUrlWithoutAPathFindsTheOnlyStoreAndWarns) {
-  const auto warnings = [] {
-    return std::ranges::count_if(support::LogLines(), [](const std::string& line) {
-      return line.find("outside the role's search path") != std::string::npos;
-    });
-  };
+TEST_F(SearchPathTest, NothingReachesAStoreOutsideThePathOfTheRole) {
+  const Options plain = OptionsFor(url());
+  const auto names_cure =
+      StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("options=-csearch_path%3DSCHEMA"));
+  EXPECT_THAT(TryOpen(plain), names_cure);
+  const std::string set_path =
+      "alter role postgres in database " + Value("select current_database()") + " set search_path=";
+  Run(set_path + "two");
+  EXPECT_THAT(TryOpen(plain), names_cure);
+  EXPECT_THAT(Migrate(plain), names_cure);
+  EXPECT_THAT(Inspect(plain).value().path_fit, names_cure);
+  EXPECT_EQ(Value("select count(*) from one.halo_streams"), "0");
   EXPECT_OK(TryOpen(In("one")));
-  EXPECT_EQ(warnings(), 0);
-  EXPECT_OK(engine().CheckReady(Soon()));
-  EXPECT_OK(Migrate(OptionsFor(url())));
-  EXPECT_EQ(warnings(), 2);
+  Run(set_path + "two, one");
+  EXPECT_OK(TryOpen(plain));
 }
 
 TEST_F(SearchPathTest, ThePathHoldsBehindAPoolerThatDropsIt) {

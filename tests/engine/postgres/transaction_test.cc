@@ -116,7 +116,7 @@ TEST_F(TransactionTest, TheIsolationIsOursWhateverTheDatabaseSays) {
 TEST_F(TransactionTest, AWriterRunsWithItsOwnSettings) {
   const std::string database = Value("select current_database()");
   for (const char* setting : {"synchronous_commit = off", "client_min_messages = error",
-                              "search_path = nowhere", "statement_timeout = '1h'"}) {
+                              "search_path = nowhere, public", "statement_timeout = '1h'"}) {
     Run("alter database " + database + " set " + setting);
   }
   const std::string plain = url() + "&options=-csearch_path%3Dpublic";
