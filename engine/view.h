@@ -23,7 +23,7 @@ namespace engine::inline libhalo {
 // Weakest first. docs/architecture.md, "The path of a read".
 enum class Freshness {
   kCached,  // The last view; nobody was asked.
-  kLatest,  // A flight sent after the request arrived.
+  kLatest,  // A flight sent after the request arrived; proven if there is a synchronous standby.
   kProven,  // As latest, from the server that just acknowledged a commit of ours.
 };
 
