@@ -74,7 +74,7 @@ TEST_P(DeletionDelayTest, ADeletionRightAfterTheFirstDelayKeepsItsSchedule) {
   const std::string href = Create(a(), "main", "{}", As(kCarol)).At("/href");
   Define("1s");
   Send(a(), "DELETE", href);
-  ASSERT_TRUE(support::WaitFor([&] { return Has(href, "/deleted_time"); }, support::Soon()));
+  ASSERT_TRUE(Eventually([&] { return Has(href, "/deleted_time"); }));
   EXPECT_THAT(a().Get(href + "/history").body, testing::Not(HasSubstr("postponed")));
 }
 
