@@ -453,9 +453,8 @@ Batch Committer::NewBatch(const Question& question, absl::Status audit_health) c
 bool Committer::IsTooLate(const PendingCommand& pending) const {
   const Duration now = options_.clock->SinceBoot();
   const Duration left = pending.command->deadline().Remaining();
-  return GUARD_AGAINST(
-      "committer.too-late",
-      left > Duration::zero() && left < estimate_->Needed(now - pending.arrived, now));
+  const Duration needed = estimate_->Needed(now - pending.arrived, now);
+  return GUARD_AGAINST("committer.too-late", left > Duration::zero() && left < needed);
 }
 
 // Leaves in `commands` what belongs to a later batch.

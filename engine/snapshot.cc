@@ -177,7 +177,8 @@ absl::StatusOr<SnapshotHeader> LoadUsableStreams(int fd, const std::vector<Stand
     }
     Log(Severity::kInfo, "one stream of a snapshot is replayed",
         {{"stream", NameInCatalogue(catalogue, stream)},
-         {"why", is_compacted ? "the store was compacted past it" : "its projection has changed"}});
+         {"why", is_compacted ? "the store was compacted past it"
+                              : "another build or version of its function has saved it"}});
     saved = {.cursor = {.stream = stream},
              .at = {},
              .fold_version = version,

@@ -80,7 +80,9 @@ absl::Status StreamLoader::LoadSnapshot(const SnapshotHeader& header,
     RETURN_IF_ERROR(read(saved.cursor.stream, [&followed](std::string_view part) {
       return followed.projection->Load(part);
     }));
-    RETURN_IF_ERROR(followed.projection->CheckLoaded());
+    if (saved.cursor.position != Position::kBeforeFirst) {
+      RETURN_IF_ERROR(followed.projection->CheckLoaded());
+    }
     const std::uint64_t digest = followed.projection->Publish()->StateDigest();
     if (!GUARD("snapshot.state-digest", saved.state_digest == digest)) {
       return absl::DataLossError(absl::StrFormat("stream %d was loaded to another state digest",

@@ -291,7 +291,7 @@ void AddJournalCommands(Command& halo) {
                                         "halo journal streams --database-url-file url.txt");
   AddStorageFlags(streams, streams.Bind(JournalStreams).store);
   BindRecords(
-      journal.AddCommand("cat", "print records as JSON lines, secrets masked",
+      journal.AddCommand("cat", "print records as JSON lines, a server's secrets masked",
                          "halo journal cat --data-dir ./halo-data --stream resources --follow"),
       /*is_tail=*/false);
   BindRecords(journal.AddCommand(

@@ -89,7 +89,8 @@ absl::Status StreamPlace::TakePage(std::span<const engine::Record> rows,
 absl::Status StreamPlace::HistoryChanged() const {
   return absl::AbortedError(absl::StrFormat(
       "history changed: stream %s has lost records, as after a restore%s", Printable(stream_),
-      known_.has_value() ? "; it does not go on from the checkpoint " + known_->ToString() : ""));
+      known_.has_value() ? ", or the checkpoint " + known_->ToString() + " is of another stream"
+                         : ""));
 }
 
 }  // namespace api::cli

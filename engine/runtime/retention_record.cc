@@ -3,6 +3,7 @@
 #include <charconv>
 
 #include "engine/base/guard.h"
+#include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 
 namespace engine::inline libhalo {
@@ -17,6 +18,17 @@ std::string RetentionKey(StreamId stream) {
 
 Duration Longer(Duration a, Duration b) {
   return a == Duration::zero() || b == Duration::zero() ? Duration::zero() : std::max(a, b);
+}
+
+void LogChange(StreamId stream, std::optional<Duration> before, Duration after) {
+  const auto seconds = [](Duration time) { return std::chrono::duration<double>(time).count(); };
+  if (before) {
+    Log(Longer(*before, after) == after ? Severity::kInfo : Severity::kWarning,
+        "changed the retention for all processes; 0 keeps the records for ever",
+        {{"stream", Raw(stream)},
+         {"seconds", seconds(after)},
+         {"seconds_before", seconds(*before)}});
+  }
 }
 
 }  // namespace
@@ -44,6 +56,7 @@ absl::Status RetentionRecord::Save(const Life& life) {
     if (recorded != retention) {
       RETURN_IF_ERROR(rows_.Put(RetentionKey(stream), std::to_string(retention.count()), {},
                                 Deadline::After(kRetentionRowTimeout)));
+      LogChange(stream, recorded, retention);
     }
   }
   saved_in_ = life;

@@ -136,12 +136,19 @@ void Snapshots::Start(Journal& journal) {
       const Duration age = SystemClock().SinceBoot() - lane.saved_at;
       const bool is_recent =
           GUARD("snapshots.by-age", age < kIntervalsBetweenSaves * options_.interval);
-      const bool is_first = options_.saves_first_early && lane.saved_rows == 0;
-      SaveIfGrown(lane, is_recent && !is_first ? options_.rows : 1);
+      SaveIfGrown(lane, is_recent ? options_.rows : 1);
     }
   });
   verifier_ =
       std::make_unique<Ticker>("verify-history", options_.verify_interval, [this] { Verify(); });
+}
+
+void Snapshots::SaveFirst() {
+  const MutexLock lock(saving_);
+  Lane& lane = *std::ranges::find(lanes_, "main", &Lane::name);
+  if (lane.saved_rows == 0 && !lane.is_failing) {
+    SaveIfGrown(lane, 1);
+  }
 }
 
 // The old ones go only once there is a new one, because they may be all that proves a lost history.

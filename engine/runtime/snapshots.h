@@ -29,8 +29,6 @@ struct SnapshotOptions {
   // often. After 20 such intervals one row is enough.
   std::uint64_t rows = 20'000;
   Duration interval = std::chrono::seconds(30);
-  // One row is also enough while a lane has no snapshot.
-  bool saves_first_early = false;
   // Between two pages of the rows that a start left out, which are read and checked afterwards.
   Duration verify_interval = std::chrono::milliseconds(50);
 };
@@ -68,6 +66,9 @@ class Snapshots {
   // From now on lanes are saved, and the rows that Restore left out are verified: a stream with
   // damage among them is stopped.
   void Start(Journal& journal);
+
+  // Saves the main lane if it has rows and no snapshot. Any thread may call it after Start. Blocks.
+  void SaveFirst();
 
   // Leaves the main lane only snapshots from `tx` on, and saves one if it has none. Any thread may
   // call it after Start. Blocks. Fails with kUnavailable.

@@ -24,6 +24,9 @@ Repairer::Repairer(Runtime& runtime, std::vector<Stream> streams)
       ticker_("store-repair", kRepairInterval, [this] {
         RebuildAfterLackOfMemory();
         RemovePurgedSnapshots();
+        if (Snapshots* snapshots = runtime_.snapshots()) {
+          snapshots->SaveFirst();  // The next start learns the store's id from it.
+        }
       }) {}
 
 void Repairer::RebuildAfterLackOfMemory() {

@@ -1,5 +1,6 @@
 // Repairer has a table rebuilt that has stopped because its function ran out of memory. It also
-// removes the snapshots that still have what a purge or compaction has removed.
+// saves a process's first snapshot, and removes those that still have what a purge or compaction
+// has removed.
 
 #pragma once
 

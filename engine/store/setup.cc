@@ -65,7 +65,6 @@ RuntimeSetup StoreCore::MakeSetup() {
     setup.options.local_clock = options_.clock;
   }
   setup.options.snapshots.dir = options_.snapshot_dir;
-  setup.options.snapshots.saves_first_early = true;  // It has the store's id.
   setup.options.checkpoints = {.enabled = options_.use_checkpoints, .lease = "halo/checkpoint"};
   const std::uint64_t build = options_.snapshot_dir.empty() ? 0 : BuildId();
   for (const TableSpecPtr& table : declared_.tables()) {

@@ -129,8 +129,8 @@ class WriteCall final : public Call {
         result = absl::UnknownError("the write may have committed: " + MessageOf(status));
       } else if (IsFenced(status) && is_fenced_by_default_) {
         result = FencedError(*fence_,
-                             "the term of this thread's leader has ended; to write after a term, "
-                             "write from another thread");
+                             "this leader's term has ended, so return from its function; to write "
+                             "after a term on purpose, write from another thread");
       } else {
         result = status;
       }

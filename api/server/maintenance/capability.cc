@@ -50,7 +50,7 @@ std::vector<Flag> MaintenanceCapability::Flags() {
   };
   return {
       {{"retention", "", "", "STREAM=AGE,...",
-        "how long all replicas keep replaced records (what was last set, or resources=30d)"},
+        "how long all replicas keep replaced records (as last set, or resources=30d)"},
        set_retentions},
       {{"lease-ttl", "", "", "DURATION",
         "how long replicas wait before replacing a lost leader; the same on all replicas (15s)"},

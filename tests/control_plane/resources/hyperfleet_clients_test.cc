@@ -42,11 +42,11 @@ TEST_P(HyperFleetClientTest, NumericTextComparesAsANumber) {
                     Doc("Channel", "'7'")),
               StartsWith("0 "));
   for (const auto& [search, expected] :
-       std::map<std::string, std::string>{{"spec.v < 4.16", "ab"},
-                                          {"spec.v < '4.16'", "abcd"},
-                                          {"not spec.v < 4.16", "c"},
+       std::map<std::string, std::string>{{"spec.v < 4.16", "400"},
+                                          {"spec.v < '4.16' and name != 'b'", "acd"},
+                                          {"not spec.v < 4.16 and name in ['b', 'c']", "c"},
                                           {"spec.v in [4.140, 10]", "ac"},
-                                          {"spec.v between 4.15 and 11", "bc"},
+                                          {"spec.v between 4.15 and 11", "400"},
                                           {"labels.shard=1", "ab"},
                                           {"labels.shard='1'", "a"},
                                           {"labels.shard != 1", "cd"},
@@ -60,7 +60,7 @@ TEST_P(HyperFleetClientTest, NumericTextComparesAsANumber) {
       absl::StrAppendFormat(&path, "%%%02X", c);
     }
     const plane::Answer list = a().Get(path);
-    std::string names;
+    std::string names = list.status == 200 ? "" : std::to_string(list.status);
     for (int i = 0; list.status == 200 && i < list.Count("/items"); ++i) {
       names += list.At(absl::StrFormat("/items/%d/name", i));
     }

@@ -101,6 +101,7 @@ TEST_F(LibrarySnapshotTest, StatesOfADerivedTableBelongToTheBuildThatSavedThem) 
   EXPECT_EQ(AddTo(Sums(1)), 1);
   const support::AnotherBuild next;
   EXPECT_EQ(AddTo(Sums(100)), 200);
+  EXPECT_THAT(support::LogLines(), testing::Each(testing::Not(HasSubstr("refused a snapshot"))));
 }
 
 TEST_F(LibrarySnapshotTest, BuildsThatOptInShareTheStatesOfOneVersion) {
@@ -285,8 +286,8 @@ TEST_F(LibrarySnapshotTest, SnapshotsOfAnyBuildAndAnyStreamsNameTheStore) {
 }
 
 TEST_F(LibrarySnapshotTest, AProcessWithoutASnapshotSavesOneBeforeItStops) {
-  ASSERT_OK(Commit(*Store::Open(url, {limits}).value(), {limits.Put("a", "1")}));
   const auto opened = Open({limits}).value();
+  ASSERT_OK(Commit(*opened, {limits.Put("a", "1")}));
   EXPECT_TRUE(support::WaitFor([&] { return CountFiles("snapshot-main-") > 0; }, support::Soon()));
 }
 
