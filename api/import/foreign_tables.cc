@@ -18,17 +18,25 @@ from (select usename, count(*) from pg_stat_activity
     and (state = 'idle' and query = '') is not true
   group by usename order by usename) sessions)sql";
 
+// The session of a program that has just ended takes a moment to go.
+constexpr int kLooksAtSessions = 20;
+
 absl::Status CheckNoOtherSessions(engine::SqlTransaction& database) {
-  // A transaction would keep seeing the sessions that it saw first.
-  RETURN_IF_ERROR(database.Run("select pg_stat_clear_snapshot()::text", {}).status());
-  ASSIGN_OR_RETURN(const auto sessions, database.Run(kOtherSessionsSql, {}));
-  if (sessions[0][0].empty()) {
-    return absl::OkStatus();
+  std::string others;
+  for (int look = 0; look < kLooksAtSessions; ++look) {
+    // A transaction would keep seeing the sessions that it saw first.
+    RETURN_IF_ERROR(database.Run("select pg_stat_clear_snapshot()::text", {}).status());
+    ASSIGN_OR_RETURN(const auto sessions, database.Run(kOtherSessionsSql, {}));
+    others = sessions[0][0];
+    if (others.empty()) {
+      return absl::OkStatus();
+    }
+    RETURN_IF_ERROR(database.Run("select pg_sleep(0.05)::text", {}).status());
   }
   return absl::FailedPreconditionError(absl::StrFormat(
       "the source has other sessions (%s), and the import would miss what they write; stop those "
       "programs, end their sessions, and try again",
-      sessions[0][0]));
+      others));
 }
 
 }  // namespace

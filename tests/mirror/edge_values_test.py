@@ -5,7 +5,7 @@ import hashlib
 import json
 
 from mirror_test import API, SCHEMA, TABLES, MirrorCase
-from mirrored import SERVER, Database, Server, run, scratch, until
+from mirrored import SERVER, Database, Server, programs, run, scratch, until
 
 NUL, REPLACED = "a\0b \\u0000", "a\ufffdb \\u0000"
 TIME, FUTURE = "2026-10-20T07:00:00Z", "2100-01-01T00:00:00Z"
@@ -114,9 +114,11 @@ class EdgeValuesTest(MirrorCase):
                    f"generation) values ('c', 'Channel', 'c', 'a', 'a', '{{}}', {2**30})")
         store = f"--data-dir={scratch(self.cleanup)}/data"
         command = SERVER, "import", f"--from-hyperfleet-url-file={source.file}", store
+        # The import refuses a source that has another session.
+        source.sql("\\connect postgres")
         with self.assertRaisesRegex(AssertionError, f"resource c: generation is {2**30}"):
             run(*command)
-        source.sql("update resources set generation = generation - 1")
+        run(programs() / "psql", source.url, "-Xc", "update resources set generation = 2^30 - 1")
         run(*command)
         changed = self.serve(store).call("PATCH", f"{API}/channels/c", {"spec": {"n": 1}})
         self.assertEqual(changed["generation"], 2**30)
