@@ -22,6 +22,7 @@
 namespace engine::inline libhalo {
 namespace {
 
+constexpr std::string_view kStoreIdPrefix = "store-";
 constexpr std::string_view kAsideSuffix = ".tmp";
 constexpr std::size_t kTxDigits = 16;
 
@@ -219,6 +220,25 @@ absl::StatusOr<SnapshotDirectory> SnapshotDirectory::Open(const std::string& pat
     return DiskError(absl::StrFormat("opening directory %s", path));
   }
   return SnapshotDirectory(path, disk, std::move(fd));
+}
+
+absl::StatusOr<std::string> SnapshotDirectory::ReadStoreId() const {
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesIn(fd_.get(), path_));
+  const auto found = std::ranges::find_if(
+      names, [](const std::string& name) { return name.starts_with(kStoreIdPrefix); });
+  return found == names.end() ? "" : found->substr(kStoreIdPrefix.size());
+}
+
+absl::Status SnapshotDirectory::SaveStoreId(const std::string& id) const {
+  ASSIGN_OR_RETURN(const std::string saved, ReadStoreId());
+  if (saved == id) {
+    return absl::OkStatus();
+  }
+  const std::string prefix(kStoreIdPrefix);
+  const bool is_named = saved.empty() ? Fd(disk_->Create(fd_.get(), prefix + id)).get() >= 0
+                                      : disk_->Rename(fd_.get(), prefix + saved, prefix + id) == 0;
+  return is_named && disk_->Sync(fd_.get()) == 0 ? absl::OkStatus()
+                                                 : DiskError("saving the store's id in " + path_);
 }
 
 absl::StatusOr<std::vector<Tx>> SnapshotDirectory::List(const std::string& lane) const {

@@ -53,6 +53,11 @@ class SnapshotDirectory {
   // Removes the lane's snapshots before `tx`, and its unfinished ones. Fails with kUnavailable.
   absl::Status RemoveBefore(const std::string& lane, Tx tx) const;
 
+  // An empty file named `store-ID` says whose snapshots these are, even while there are none. The
+  // first returns an empty text if there is no such file. Both fail with kUnavailable.
+  absl::StatusOr<std::string> ReadStoreId() const;
+  absl::Status SaveStoreId(const std::string& id) const;
+
   // The lane's snapshots, oldest first. Fails with kUnavailable.
   absl::StatusOr<std::vector<Tx>> List(const std::string& lane) const;
 

@@ -333,7 +333,8 @@ class Store {
                         const MergedCheckpoint& after = {});
 
   // Removes the checkpoints of a job that no process runs any more, so that Health stops listing
-  // it. A job that still runs starts over. Fails with kNotFound if no process has started that job.
+  // it. Fails with kNotFound if no process has started that job, and with kFailedPrecondition while
+  // it runs.
   absl::Status RemoveJob(const std::string& name, std::vector<Stream> events);
 
   // Removes all replaced and removed records of a StateTable now, with the keys that they had. That

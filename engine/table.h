@@ -252,7 +252,8 @@ class StateTable : public Table<State> {
   using Decode = std::function<absl::StatusOr<State>(const Record& record)>;
 
   // Replaced records stay for as long as the store has recorded for this table, or else for 30
-  // days.
+  // days. It is a template so that a fourth argument `{}` means the retention zero.
+  template <class = void>
   StateTable(std::uint32_t number, std::string name, Decode decode, StateCodec<State> codec = {})
       : StateTable({StreamId{number}, std::move(name)}, {}, std::move(decode), std::move(codec)) {}
   // They stay for `retention`, or for ever if that is zero. Store::Open records it for all

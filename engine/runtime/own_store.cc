@@ -12,14 +12,25 @@ namespace engine::inline libhalo {
 OwnStore::OwnStore(const LineageFormat& lineage, std::string expected_id)
     : lineage_(lineage), is_expected_(!expected_id.empty()), id_(std::move(expected_id)) {}
 
-void OwnStore::LearnFromSnapshots(const View& loaded, const Snapshots& snapshots) {
+// A directory of 0.6.0 has the id only in its snapshots.
+void OwnStore::UseSnapshots(const Snapshots& snapshots) {
   const MutexLock lock(mutex_);
-  has_snapshots_ = true;
+  directory_ = snapshots.directory();
   if (id_.empty()) {
-    id_ = Lineage::In(loaded, lineage_.stream).newest().store_id;
+    id_ = directory_->ReadStoreId().value_or("");
   }
   if (GUARD_AGAINST("library.id-in-snapshots", id_.empty())) {
     id_ = snapshots.FindStoreId(lineage_);
+  }
+}
+
+void OwnStore::SaveId() {
+  if (GUARD("library.id-file", directory_ == nullptr) || id_.empty() ||
+      std::exchange(has_saved_id_, true)) {
+    return;
+  }
+  if (const absl::Status saved = directory_->SaveStoreId(id_); !saved.ok()) {
+    Log(Severity::kWarning, "the store's id could not be saved", {{"why", MessageOf(saved)}});
   }
 }
 
@@ -56,11 +67,12 @@ absl::Status OwnStore::Judge(const View& view) {
     id_ = id;
   }
   if (GUARD("library.expect-store", id == id_)) {
+    SaveId();
     return absl::OkStatus();
   }
-  const char* step = is_expected_     ? "change expect_store and "
-                     : has_snapshots_ ? "close the store, empty its snapshot_dir and "
-                                      : "";
+  const char* step = is_expected_ ? "change expect_store and "
+                     : directory_ ? "close the store, empty its snapshot_dir and "
+                                  : "";
   return absl::UnavailableError(absl::StrFormat(
       "the store has %s, but this process belongs to store %s; bring that store back, or, to use "
       "this one, %sopen the store again",

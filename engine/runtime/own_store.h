@@ -17,8 +17,8 @@ class OwnStore : public std::enable_shared_from_this<OwnStore> {
   // Unless `expected_id` is empty, it decides which store is the own one.
   OwnStore(const LineageFormat& lineage, std::string expected_id);
 
-  // `loaded` is the main lane before its replay. It may block on the disk.
-  void LearnFromSnapshots(const View& loaded, const Snapshots& snapshots);
+  // Takes the id from the snapshots' directory, and saves it there once a view has confirmed it.
+  void UseSnapshots(const Snapshots& snapshots);
   // From now on the views of both lanes have a refusal while the store is another one. The lanes
   // keep the object alive.
   void Attach(Follower& main, Follower& audit);
@@ -26,13 +26,15 @@ class OwnStore : public std::enable_shared_from_this<OwnStore> {
  private:
   absl::Status CheckMain(Follower& audit, const View& view);
   absl::Status CheckAudit(const View& view) const;
+  void SaveId() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   absl::Status Judge(const View& view) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const LineageFormat lineage_;
   const bool is_expected_;
   mutable Mutex mutex_;
   std::string id_ ABSL_GUARDED_BY(mutex_);  // It is empty until the process has seen one.
-  bool has_snapshots_ ABSL_GUARDED_BY(mutex_) = false;
+  std::shared_ptr<const SnapshotDirectory> directory_ ABSL_GUARDED_BY(mutex_);
+  bool has_saved_id_ ABSL_GUARDED_BY(mutex_) = false;
   absl::Status refusal_ ABSL_GUARDED_BY(mutex_);
 };
 

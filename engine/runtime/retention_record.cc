@@ -53,7 +53,8 @@ absl::Status RetentionRecord::Save(const Life& life) {
   }
   for (const auto& [stream, retention] : named_) {
     ASSIGN_OR_RETURN(const std::optional<Duration> recorded, Recorded(stream));
-    if (recorded != retention) {
+    const bool is_kept = saved_in_ && recorded && Longer(retention, *recorded) == *recorded;
+    if (recorded != retention && !is_kept) {
       RETURN_IF_ERROR(rows_.Put(RetentionKey(stream), std::to_string(retention.count()), {},
                                 Deadline::After(kRetentionRowTimeout)));
       LogChange(stream, recorded, retention);

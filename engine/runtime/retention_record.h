@@ -18,7 +18,8 @@ class RetentionRecord {
       : rows_(rows), defaults_(std::move(defaults)), named_(std::move(named)) {}
 
   // Records the named retentions, once in each life of the store, because a new life may come from
-  // a backup.
+  // a backup. Only the first call shortens one, because a restart of the database is a new life
+  // too.
   absl::Status Save(const Life& life);
 
   // Returns the retentions to compact by. None is shorter than the one that this process has named.

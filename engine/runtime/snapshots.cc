@@ -76,7 +76,9 @@ std::unique_ptr<Snapshots> Snapshots::Open(const SnapshotOptions& options, bool 
 
 Snapshots::Snapshots(SnapshotDirectory directory, const SnapshotOptions& options,
                      bool is_loss_known)
-    : directory_(std::move(directory)), options_(options), is_loss_known_(is_loss_known) {}
+    : shared_directory_(std::make_shared<SnapshotDirectory>(std::move(directory))),
+      options_(options),
+      is_loss_known_(is_loss_known) {}
 
 Snapshots::~Snapshots() {
   verifier_.reset();
@@ -143,12 +145,12 @@ void Snapshots::Start(Journal& journal) {
       std::make_unique<Ticker>("verify-history", options_.verify_interval, [this] { Verify(); });
 }
 
-void Snapshots::SaveFirst() {
+absl::Status Snapshots::RemoveUnused() {
   const MutexLock lock(saving_);
-  Lane& lane = *std::ranges::find(lanes_, "main", &Lane::name);
-  if (lane.saved_rows == 0 && !lane.is_failing) {
-    SaveIfGrown(lane, 1);
-  }
+  const Lane& lane = *std::ranges::find(lanes_, "main", &Lane::name);
+  return lane.restored.empty() && lane.saved_rows == 0
+             ? directory_.RemoveBefore(lane.name, Tx{INT64_MAX})
+             : absl::OkStatus();
 }
 
 // The old ones go only once there is a new one, because they may be all that proves a lost history.
@@ -194,9 +196,6 @@ absl::Status Snapshots::RemoveLostBefore(Lane& lane, Timestamp at) {
   ASSIGN_OR_RETURN(DatedFiles lost, ListLostByTime(lane.name));
   std::erase_if(lost,
                 [at](const auto& file) { return GUARD("library.purge-lost", file.first >= at); });
-  if (!lost.empty()) {
-    SaveIfGrown(lane, 1);  // Those files may be the only ones that have the store's id.
-  }
   for (const auto& [time, name] : lost) {
     RETURN_IF_ERROR(directory_.Remove(name));
   }

@@ -67,8 +67,9 @@ class Snapshots {
   // damage among them is stopped.
   void Start(Journal& journal);
 
-  // Saves the main lane if it has rows and no snapshot. Any thread may call it after Start. Blocks.
-  void SaveFirst();
+  // Removes the main lane's snapshots if Restore could use none. They may have tables that this
+  // program no longer declares, and whose purges it would not see. Fails with kUnavailable.
+  absl::Status RemoveUnused();
 
   // Leaves the main lane only snapshots from `tx` on, and saves one if it has none. Any thread may
   // call it after Start. Blocks. Fails with kUnavailable.
@@ -77,6 +78,8 @@ class Snapshots {
   // also removes the files of lost histories that end before `at`, so it is only for a process that
   // does not recover from them.
   absl::Status RemoveBefore(Tx tx, Timestamp at = {INT64_MAX});
+
+  const std::shared_ptr<const SnapshotDirectory>& directory() const { return shared_directory_; }
 
   // Whether the last attempt to save a lane has failed. Any thread may call it; it never blocks.
   bool is_failing() const { return failing_lanes_ > 0; }
@@ -109,7 +112,8 @@ class Snapshots {
   bool SaveIfGrown(Lane& lane, std::uint64_t rows);
   void Verify();
 
-  const SnapshotDirectory directory_;
+  const std::shared_ptr<const SnapshotDirectory> shared_directory_;
+  const SnapshotDirectory& directory_ = *shared_directory_;
   const SnapshotOptions options_;
   std::vector<Lane> lanes_;
   std::set<std::string> unreadable_;

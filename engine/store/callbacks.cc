@@ -8,6 +8,11 @@
 #include "engine/store/call.h"
 
 namespace engine::inline libhalo {
+namespace {
+
+thread_local const Callbacks::FenceScope* fence_scope = nullptr;
+
+}  // namespace
 
 absl::Status Callbacks::Admit() {
   // A callback may always begin another call, and nobody must wait for the end of that chain.
@@ -42,6 +47,19 @@ void Callbacks::Post(bool was_admitted, absl::AnyInvocable<void()> callback) {
     counts->is_running = false;
     counts->drained.SignalAll();
   });
+}
+
+Callbacks::FenceScope::FenceScope(const Callbacks* of, std::optional<Fence> fence)
+    : of_(of), fence_(std::move(fence)), outer_(std::exchange(fence_scope, this)) {}
+
+Callbacks::FenceScope::~FenceScope() {
+  fence_scope = outer_;
+}
+
+std::optional<Fence> Callbacks::default_fence() const {
+  return GUARD("library.leader-thread", fence_scope == nullptr || fence_scope->of_ != this)
+             ? std::nullopt
+             : fence_scope->fence_;
 }
 
 std::size_t Callbacks::in_flight() const {

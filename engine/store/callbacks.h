@@ -15,10 +15,35 @@ class Callbacks {
  public:
   explicit Callbacks(std::size_t max_calls) : max_calls_(max_calls) {}
 
+  // While it exists, this thread's writes to the store have the fence unless they name one. So have
+  // those of the callbacks of the calls that it begins.
+  class FenceScope {
+   public:
+    FenceScope(const Callbacks* of, std::optional<Fence> fence);
+    ~FenceScope();
+    FenceScope(const FenceScope&) = delete;
+    FenceScope& operator=(const FenceScope&) = delete;
+
+   private:
+    friend Callbacks;
+
+    const Callbacks* const of_;
+    const std::optional<Fence> fence_;
+    const FenceScope* const outer_;
+  };
+  std::optional<Fence> default_fence() const;
+
   // Calls `start` with a callback that any thread may run, and that hands its result to `done`.
   // If `refusal` is an error or too many calls are in flight, `done` gets an error instead.
   template <class T, class Start>
   void Run(absl::Status refusal, Store::Callback<absl::StatusOr<T>> done, Start start) {
+    if (std::optional<Fence> fence = default_fence()) {
+      done = [this, fence = std::move(fence),
+              done = std::move(done)](absl::StatusOr<T> result) mutable {
+        const FenceScope fenced(this, std::move(fence));
+        done(std::move(result));
+      };
+    }
     if (refusal.ok()) {
       refusal = Admit();
     }

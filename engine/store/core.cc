@@ -63,9 +63,10 @@ void Store::Stop() {
 
 absl::Status StoreCore::Start(Engine& engine, RuntimeSetup setup) {
   ASSIGN_OR_RETURN(runtime_, Runtime::Start(engine, std::move(setup)));
+  tx_at_start_ = runtime_->main().Last()->tx;
   pages_ = std::make_unique<PageCache>(runtime_->journal(), readers_);
   if (!streams().empty()) {
-    repairer_ = std::make_unique<Repairer>(*runtime_, streams());
+    repairer_ = std::make_unique<Repairer>(*this);
   }
   return absl::OkStatus();
 }

@@ -45,6 +45,7 @@ class StoreCore {
     return Deadline::After(timeout.value_or(options_.timeout));
   }
 
+  Tx tx_at_start() const { return tx_at_start_; }
   // Returns the time by the store's clock, without asking the database.
   Timestamp Now();
 
@@ -68,6 +69,7 @@ class StoreCore {
   Workers readers_;
   Turns replays_;
   std::unique_ptr<Runtime> runtime_;
+  Tx tx_at_start_ = Tx::kBeforeFirst;
   std::unique_ptr<PageCache> pages_;
   std::unique_ptr<Repairer> repairer_;
 };

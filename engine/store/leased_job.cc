@@ -3,7 +3,6 @@
 #include "engine/base/logging.h"
 #include "engine/store/call.h"
 #include "engine/store/user_code.h"
-#include "engine/store/write.h"
 
 namespace engine::inline libhalo {
 
@@ -25,7 +24,8 @@ LeasedJob::LeasedJob(std::shared_ptr<StoreCore> core, JobList::Claim claim,
                                       [this, work = std::move(work)](Term& term) {
                                         shared_.reset();
                                         Share(term, absl::OkStatus());
-                                        const LeaderThread fenced(*core_, term);
+                                        const Callbacks::FenceScope fenced(&core_->callbacks(),
+                                                                           term.fence());
                                         work(*this, term);
                                       })) {
   core_->jobs().Add(*this);

@@ -85,6 +85,10 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const OpenBackend& open,
   catalogue.push_back({kOwnLineageStream, "halo-lineage"});
   std::ranges::sort(catalogue, {}, &StreamSpec::id);
   ASSIGN_OR_RETURN(const std::shared_ptr<Engine> engine, open(catalogue));
+  // Without that directory, the process would not know its store, and no purge would reach it.
+  if (!options.snapshot_dir.empty()) {
+    RETURN_IF_ERROR(SnapshotDirectory::Open(options.snapshot_dir).status());
+  }
   auto core = std::make_shared<StoreCore>(engine, std::move(declared), options);
   RETURN_IF_ERROR(core->Start(*engine, core->MakeSetup()));
   // This cannot be undone, so it waits until the store has proven to be the program's own.
@@ -94,7 +98,10 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const OpenBackend& open,
   Runtime& runtime = core->runtime();
   runtime.roster().SetHost(ProcessName());
   runtime.clock().Confirm(options.confirmed_time);
-  RETURN_IF_ERROR(RecordUniqueIndexes(*core));
+  RETURN_IF_ERROR(RecordUniqueIndexes(*core, /*includes_dropped=*/true));
+  if (Snapshots* snapshots = runtime.snapshots()) {
+    RETURN_IF_ERROR(snapshots->RemoveUnused());
+  }
   runtime.heartbeat().WaitForFirst(Deadline::After(kFirstHeartbeatTimeout));
   const Retentions retentions = DefaultRetentions(catalogue);
   Compaction& compaction =

@@ -157,6 +157,14 @@ absl::StatusOr<std::vector<Record>> FindPastRecord(StoreCore& core, const Stream
   return newest;
 }
 
+absl::StatusOr<Checkpoint> FindPastEnd(Journal& journal, const Stream& events, Position end,
+                                       AsOf point, Deadline deadline) {
+  StreamTail tail;
+  tail.position = end;
+  ASSIGN_OR_RETURN(const Reach reach, ReachOf(journal, events, tail, std::move(point), deadline));
+  return Checkpoint::After(reach.last);
+}
+
 struct AsOf::Age {
   Duration length = {};
   Mutex mutex;

@@ -13,4 +13,8 @@ absl::StatusOr<std::vector<Record>> FindPastRecord(StoreCore& core, const Stream
                                                    Deadline deadline,
                                                    const std::atomic<bool>& cancelled);
 
+// Returns where a stream of events ended at `point`, given that it now ends at `end`.
+absl::StatusOr<Checkpoint> FindPastEnd(Journal& journal, const Stream& events, Position end,
+                                       AsOf point, Deadline deadline);
+
 }  // namespace engine::inline libhalo

@@ -7,6 +7,7 @@
 #include "engine/store/core.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/table_image.h"
+#include "engine/store/unique_indexes.h"
 #include "engine/store/user_code.h"
 
 namespace engine::inline libhalo {
@@ -18,16 +19,24 @@ constexpr Duration kFloorsTimeout = std::chrono::seconds(5);
 
 }  // namespace
 
-Repairer::Repairer(Runtime& runtime, std::vector<Stream> streams)
-    : runtime_(runtime),
-      streams_(std::move(streams)),
+Repairer::Repairer(StoreCore& core)
+    : core_(core),
+      runtime_(core.runtime()),
+      streams_(core.streams()),
+      history_at_start_(runtime_.history_changes()),
       ticker_("store-repair", kRepairInterval, [this] {
         RebuildAfterLackOfMemory();
         RemovePurgedSnapshots();
-        if (Snapshots* snapshots = runtime_.snapshots()) {
-          snapshots->SaveFirst();  // The next start learns the store's id from it.
-        }
+        RestoreUniqueIndexes();
       }) {}
+
+// Open records them at first, once it has raised the barrier.
+void Repairer::RestoreUniqueIndexes() {
+  if (runtime_.history_changes() != history_at_start_ &&
+      CheckHealthy(*runtime_.main().Last()).ok()) {
+    RecordUniqueIndexes(core_, /*includes_dropped=*/false).IgnoreError();
+  }
+}
 
 void Repairer::RebuildAfterLackOfMemory() {
   const ViewPtr view = runtime_.main().Last();

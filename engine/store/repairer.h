@@ -1,6 +1,6 @@
-// Repairer has a table rebuilt that has stopped because its function ran out of memory. It also
-// saves a process's first snapshot, and removes those that still have what a purge or compaction
-// has removed.
+// Repairer has a table rebuilt that has stopped because its function ran out of memory. It removes
+// the snapshots that still have what a purge or compaction has removed. After a restore, it records
+// the unique indexes again.
 
 #pragma once
 
@@ -9,11 +9,13 @@
 
 namespace engine::inline libhalo {
 
+class StoreCore;
+
 // It works on a thread of its own.
 class Repairer {
  public:
-  // `runtime` must outlive the object.
-  Repairer(Runtime& runtime, std::vector<Stream> streams);
+  // `core` must have started its runtime, and must outlive the object.
+  explicit Repairer(StoreCore& core);
 
  private:
   // After a restore, a transaction can have the number of a lost one. Its time tells them apart.
@@ -22,9 +24,12 @@ class Repairer {
   void RebuildAfterLackOfMemory();
   absl::Status ReadFloors();
   void RemovePurgedSnapshots();
+  void RestoreUniqueIndexes();
 
+  StoreCore& core_;
   Runtime& runtime_;
-  const std::vector<Stream> streams_;
+  const std::vector<Stream>& streams_;
+  const std::uint64_t history_at_start_;
   Moment purged_;                        // No snapshot is older than this.
   Moment compacted_;                     // The newest floor lies here.
   std::uint64_t history_of_floors_ = 0;  // The runtime's history_changes() when they were read.

@@ -79,9 +79,9 @@ RuntimeSetup StoreCore::MakeSetup() {
   setup.main.push_back(MakeLineageProjection(setup.lineage.format));
   AddAuditLog(setup);
   const auto own = std::make_shared<OwnStore>(setup.lineage.format, options_.expect_store);
-  setup.before_replay = [own](Follower& main, Follower& /*audit*/, const Snapshots* snapshots) {
+  setup.before_replay = [own](Follower& /*main*/, Follower& /*audit*/, const Snapshots* snapshots) {
     if (snapshots != nullptr) {
-      own->LearnFromSnapshots(*main.view(), *snapshots);
+      own->UseSnapshots(*snapshots);
     }
   };
   setup.after_replay = [this, own](Follower& main, Follower& audit) {

@@ -64,8 +64,11 @@ absl::StatusOr<JournalPagePtr> StreamFeed::ReadNextPage(Deadline deadline) const
   const Position from = Next(after_.position());
   if (!stream_.definition().spec.chained) {
     const TableImage& image = TableImage::In(view_, stream_);
-    return core_.pages().Read(
-        {stream_.id(), from, end_.position, image.rebuilds, image.purged, streams_}, deadline);
+    // A start that has skipped rows does not know whether a purge among them is still under way.
+    const bool may_be_purged = end_.has_skipped_rows && !stream_.definition().holds_events;
+    const Tx purged = std::max(image.purged, may_be_purged ? Next(core_.tx_at_start()) : Tx());
+    return core_.pages().Read({stream_.id(), from, end_.position, image.rebuilds, purged, streams_},
+                              deadline);
   }
   // The audit has no TableImage to tell its histories apart, so its pages are not shared.
   const auto page = std::make_shared<JournalPage>();

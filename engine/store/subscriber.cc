@@ -8,6 +8,7 @@
 #include "engine/store/fetch.h"
 #include "engine/store/leased_job.h"
 #include "engine/store/own_streams.h"
+#include "engine/store/past.h"
 #include "engine/store/subscription.h"
 #include "engine/store/user_code.h"
 #include "engine/store/write.h"
@@ -64,11 +65,12 @@ struct StoredCheckpoint {
     });
   }
 
-  absl::Status PutEndUnlessSet(ViewReader& state) const {
+  absl::Status PutUnlessSet(ViewReader& state,
+                            absl::FunctionRef<Checkpoint(const Stream&)> start_in) const {
     MergedCheckpoint checkpoint;
     for (const Stream& stream : streams) {
       const Checkpoint* stored = state.Find(CheckpointTable(), KeyOf(stream));
-      checkpoint.Set(stream.id(), stored == nullptr ? state.End(stream) : *stored);
+      checkpoint.Set(stream.id(), stored == nullptr ? start_in(stream) : *stored);
     }
     return Put(state, checkpoint);
   }
@@ -172,8 +174,7 @@ struct Subscriber {
     const MergedCheckpoint after = stored.Get(seen);
     RETURN_IF_ERROR(seen.error());
     if (options.starts_at_end && !stored.IsSet(seen)) {
-      const auto begin = [this](ViewReader& state) { return stored.PutEndUnlessSet(state); };
-      RETURN_IF_ERROR(CommitWrite(core, begin, fenced).status());
+      RETURN_IF_ERROR(StartAgain(view, fenced));
       return true;
     }
     if (!progress.has_marked_start && !stored.IsSet(seen)) {
@@ -206,6 +207,23 @@ struct Subscriber {
     };
     RETURN_IF_ERROR(CommitWrite(core, body, fenced).status());
     return true;
+  }
+
+  // A restore has taken the job's checkpoint. The events that have come since must not be skipped.
+  absl::Status StartAgain(const View& view, const WriteOptions& fenced) const {
+    MergedCheckpoint start;
+    for (const Stream& stream : stored.streams) {
+      ASSIGN_OR_RETURN(const Checkpoint end, FindPastEnd(core.runtime().journal(), stream,
+                                                         view.Find(stream.id())->position,
+                                                         skips_through, core.NewDeadline()));
+      start.Set(stream.id(), end);
+    }
+    const auto begin = [&](ViewReader& state) {
+      return HistoriesOf(stored.streams, state.view()) == HistoriesOf(stored.streams, view)
+                 ? stored.PutUnlessSet(state, [&](const Stream& one) { return start.Of(one.id()); })
+                 : absl::OkStatus();
+    };
+    return CommitWrite(core, begin, fenced).status();
   }
 
   absl::Status MarkStart() const {
@@ -252,6 +270,8 @@ struct Subscriber {
   JobOptions options;
   Store::React react = {};
   Store::Send send = {};
+  Timestamp skips_through =
+      {};  // With `starts_at_end`, the time of the newest record at the start.
 };
 
 absl::StatusOr<StoredCheckpoint> CheckpointOfJob(StoreCore& core, const std::string& name,
@@ -270,15 +290,18 @@ absl::StatusOr<StoredCheckpoint> CheckpointOfJob(StoreCore& core, const std::str
 }
 
 absl::StatusOr<std::unique_ptr<Job>> StartSubscriber(const std::shared_ptr<StoreCore>& core,
-                                                     const Subscriber& subscriber) {
+                                                     Subscriber subscriber) {
   // Two jobs with one checkpoint would each get only some of the events.
   std::vector<std::string> names = subscriber.stored.Keys();
   names.push_back(subscriber.stored.lease);
   ASSIGN_OR_RETURN(const JobList::Claim claim, core->jobs().ClaimNames(std::move(names)));
-  // The leader would do this too, but might skip what the caller writes next.
   if (subscriber.options.starts_at_end) {
     RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
-    const auto begin = [&](ViewReader& state) { return subscriber.stored.PutEndUnlessSet(state); };
+    const auto begin = [&](ViewReader& state) {
+      subscriber.skips_through = state.view().at;
+      return subscriber.stored.PutUnlessSet(state,
+                                            [&](const Stream& one) { return state.End(one); });
+    };
     RETURN_IF_ERROR(CommitWrite(*core, begin, {}).status());
   }
   for (const std::string& key : subscriber.stored.Keys()) {
@@ -306,6 +329,28 @@ absl::StatusOr<std::vector<std::string>> UnknownKeysOf(StoreCore& core,
     }
   }
   return unknown;
+}
+
+// A job that has lost its checkpoint would repeat all its work. No job of this store can start
+// until the result is destroyed.
+absl::StatusOr<JobList::Claim> CheckNotRunning(StoreCore& core, const StoredCheckpoint& stored) {
+  const absl::Status is_running = absl::FailedPreconditionError(
+      "the job " + stored.lease + " still runs; end it in all processes first");
+  const absl::StatusOr<JobList::Claim> claim = core.jobs().ClaimNames(stored.Keys());
+  if (!claim.ok()) {
+    return is_running;
+  }
+  Leases& leases = core.runtime().engine().leases();
+  Fence term{stored.lease, "remove-job", 0};
+  ASSIGN_OR_RETURN(
+      const LeaseAnswer answer,
+      leases.Acquire(term.lease, term.holder, core.options().lease_ttl, core.NewDeadline()));
+  if (!answer.held) {
+    return is_running;
+  }
+  term.token = answer.token;
+  RETURN_IF_ERROR(leases.Release(term, core.NewDeadline()));
+  return *claim;
 }
 
 absl::Status UnknownJobError(const std::string& key) {
@@ -364,6 +409,7 @@ absl::Status Store::RemoveJob(const std::string& name, std::vector<Stream> event
   if (unknown.size() == stored.streams.size()) {
     return UnknownJobError(stored.lease);
   }
+  ASSIGN_OR_RETURN(const JobList::Claim claim, CheckNotRunning(*core_, stored));
   Changes removals;
   for (const std::string& key : stored.Keys()) {
     RETURN_IF_ERROR(runtime().engine().key_value().Delete(StartMarkOf(key), core_->NewDeadline()));

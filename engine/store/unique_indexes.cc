@@ -78,11 +78,11 @@ Decision KeepUniqueIndexes(const TableSpec& table, const Reader& state) {
   return AddIndexes(table, state, false);
 }
 
-absl::Status RecordUniqueIndexes(StoreCore& core) {
-  const auto missing = [&core](const Reader& state) {
+absl::Status RecordUniqueIndexes(StoreCore& core, bool includes_dropped) {
+  const auto missing = [&](const Reader& state) {
     Changes changes;
     for (const TableSpecPtr& table : core.declared().tables()) {
-      std::ranges::move(AddIndexes(*table, state, true), std::back_inserter(changes));
+      std::ranges::move(AddIndexes(*table, state, includes_dropped), std::back_inserter(changes));
     }
     return changes;
   };

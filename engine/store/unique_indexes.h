@@ -23,7 +23,8 @@ const StateTable<UniqueIndexes>& UniqueIndexTable();
 // their record. Fails with kFailedPrecondition if `table` lacks an index that is in force.
 Decision KeepUniqueIndexes(const TableSpec& table, const Reader& state);
 
-// Puts all unique indexes that the process declares in force. Fails as a write does.
-absl::Status RecordUniqueIndexes(StoreCore& core);
+// Puts the unique indexes that the process declares in force, and those that have been dropped only
+// with `includes_dropped`. Fails as a write does.
+absl::Status RecordUniqueIndexes(StoreCore& core, bool includes_dropped);
 
 }  // namespace engine::inline libhalo

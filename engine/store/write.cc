@@ -12,8 +12,6 @@ namespace {
 // The committer keeps a deadline itself and knows the outcome best, so it gets this much longer.
 constexpr Duration kCommitterGrace = std::chrono::milliseconds(250);
 
-thread_local const LeaderThread* leader_thread = nullptr;
-
 // Neither function runs once the call has ended.
 struct WriteSteps {
   // Adds the changes to `state`, and may set the result that a retry will get.
@@ -31,7 +29,7 @@ class WriteCall final : public Call {
         core_(core),
         steps_(std::move(steps)),
         audit_(options.audit),
-        fence_(options.fence ? options.fence : LeaderThread::FenceFor(core)),
+        fence_(options.fence ? options.fence : core.callbacks().default_fence()),
         is_fenced_by_default_(!options.fence),
         tenant_(options.tenant),
         done_(std::move(done)) {
@@ -201,20 +199,6 @@ void StartWrite(StoreCore& core, const TypelessWrite& write, const WriteOptions&
 }
 
 }  // namespace
-
-LeaderThread::LeaderThread(const StoreCore& core, const Term& term) : core_(core), term_(term) {
-  leader_thread = this;
-}
-
-LeaderThread::~LeaderThread() {
-  leader_thread = nullptr;
-}
-
-std::optional<Fence> LeaderThread::FenceFor(const StoreCore& core) {
-  return GUARD("library.leader-thread", leader_thread == nullptr || &leader_thread->core_ != &core)
-             ? std::nullopt
-             : std::optional(leader_thread->term_.fence());
-}
 
 absl::StatusOr<WriteResult> CommitWrite(StoreCore& core,
                                         absl::FunctionRef<absl::Status(ViewReader& state)> body,

@@ -86,7 +86,9 @@ TEST_F(CompactionTest, ANamedRetentionIsNeverUndercutAndReturnsAfterARestore) {
   }
   EXPECT_EQ(silent.InForce().value(), for_days(7));
   EXPECT_EQ(longer.InForce().value(), for_days(90));
-  ASSERT_OK(longer.Save({.origin = {}, .epoch = 2}));
+  for (RetentionRecord* process : {&longer, &shorter}) {
+    ASSERT_OK(process->Save({.origin = {}, .epoch = 2}));
+  }
   EXPECT_EQ(silent.InForce().value(), for_days(90));
 }
 

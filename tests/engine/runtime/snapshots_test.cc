@@ -80,6 +80,14 @@ class LibrarySnapshotTest : public LibraryTest {
     return count;
   }
 
+  void RemoveFiles(const std::string& prefix) const {
+    for (const auto& file : std::filesystem::directory_iterator(directory->path() + "/cache")) {
+      if (file.path().filename().string().starts_with(prefix)) {
+        std::filesystem::remove(file);
+      }
+    }
+  }
+
   static auto Failing(const Store& asked) {
     return support::Exposition::Parse(asked.Metrics()).value().Value("halo_snapshot_failing");
   }
@@ -214,9 +222,9 @@ TEST_F(LibrarySnapshotTest, AStateIsSavedOnlyIfItLoadsAsAnEqualOne) {
   store.reset();
 }
 
-TEST_F(LibrarySnapshotTest, AMetricShowsADirectoryThatCannotBeUsed) {
-  EXPECT_EQ(Failing(*Open({limits}, "missing/cache").value()), 1);
-  EXPECT_EQ(Failing(*Store::Open(url, {limits}).value()), 0);
+TEST_F(LibrarySnapshotTest, OpenNamesADirectoryThatCannotBeUsed) {
+  EXPECT_THAT(Open({limits}, "missing/cache").status(),
+              StatusIs(StatusCode::kUnavailable, HasSubstr("missing/cache")));
 }
 
 TEST_F(LibrarySnapshotTest, OpenNamesATableWhoseStatesItCannotCompare) {
@@ -274,6 +282,7 @@ TEST_F(LibrarySnapshotTest, AStateOfAnySizeIsSaved) {
 TEST_F(LibrarySnapshotTest, SnapshotsOfAnyBuildAndAnyStreamsNameTheStore) {
   AddTo(Accounts(1));
   const std::string id = Open({Accounts(1)}).value()->Id().value();
+  RemoveFiles("store-");  // 0.6.0 left no such file.
   Sql("create table backup as select * from halo_journal");
   RestoreTo(0);
   const support::AnotherBuild next;
@@ -285,10 +294,17 @@ TEST_F(LibrarySnapshotTest, SnapshotsOfAnyBuildAndAnyStreamsNameTheStore) {
   EXPECT_EQ(AddTo(Accounts(1)), 2);
 }
 
-TEST_F(LibrarySnapshotTest, AProcessWithoutASnapshotSavesOneBeforeItStops) {
-  const auto opened = Open({limits}).value();
-  ASSERT_OK(Commit(*opened, {limits.Put("a", "1")}));
-  EXPECT_TRUE(support::WaitFor([&] { return CountFiles("snapshot-main-") > 0; }, support::Soon()));
+TEST_F(LibrarySnapshotTest, TheDirectoryNamesTheStoreEvenWithoutASnapshot) {
+  ASSERT_OK(Commit(*Open({limits}).value(), {limits.Put("a", "1")}));
+  RemoveFiles("snapshot-");
+  RestoreTo(0);
+  EXPECT_THAT(Open({limits}).status(), StatusIs(StatusCode::kFailedPrecondition));
+}
+
+TEST_F(LibrarySnapshotTest, ASnapshotWithATableThatIsNoLongerDeclaredIsRemoved) {
+  ASSERT_OK(Commit(*Open({Accounts(1), limits}).value(), {limits.Put("person", "1")}));
+  const auto opened = Open({Accounts(1)}).value();
+  EXPECT_EQ(CountFiles("snapshot-main-"), 0);
 }
 
 TEST_F(LibrarySnapshotTest, ExpectStoreMovesAProcessToAnotherStore) {
@@ -318,7 +334,6 @@ TEST_F(LibrarySnapshotTest, APurgeRemovesTheSnapshotsOfALostHistoryInEveryProces
   ASSERT_OK(Commit(*purger, {limits.Remove("person")}));
   ASSERT_OK(purger->Purge(limits));
   EXPECT_EQ(CountFiles("lost-"), 0);
-  EXPECT_EQ(CountFiles("snapshot-main-"), 1) << "a snapshot still names the store";
 
   const auto absent = Open({limits}, "absent").value();
   const std::string last_of_lost_history = SnapshotDirectory::NameOf("main", Tx{9});

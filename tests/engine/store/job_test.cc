@@ -288,5 +288,35 @@ TEST_F(LibraryTest, AJobThatHasNeverLedCanBeResetByItsOwnProcess) {
   EXPECT_OK(store->ResetJob("mail", kAccounts));
 }
 
+TEST_F(LibraryTest, AJobCannotBeRemovedWhileItRuns) {
+  Mailbox mailbox;
+  auto job = store->RunOutbox("mail", kAccounts, mailbox.Sender(), {.starts_at_end = true}).value();
+  ASSERT_TRUE(support::WaitFor([&] { return job->is_leading(); }, support::Soon()));
+  const auto peer = OpenPeer();
+  for (Store* asked : {store.get(), peer.get()}) {
+    EXPECT_THAT(asked->RemoveJob("mail", {kAccounts}),
+                StatusIs(StatusCode::kFailedPrecondition, HasSubstr("still runs")));
+  }
+  job.reset();
+  EXPECT_OK(peer->RemoveJob("mail", {kAccounts}));
+}
+
+TEST_F(LibraryTest, AJobThatStartsAtTheEndSkipsNoEventAfterARestoreHasTakenItsCheckpoint) {
+  Book("a", {1, 2});
+  ASSERT_OK(engine->leases().Acquire("copy/accounts", "other", options.lease_ttl, support::Soon()));
+  const auto copy = [](const Reader&, const Record& event) {
+    return Changes{kNotes.Append(std::string(event.payload.view()))};
+  };
+  const auto job =
+      store->SubscribeAsLeader("copy", kAccounts, copy, {.starts_at_end = true}).value();
+  RestoreTo(1);
+  Book("a", {3, 4});
+  std::vector<int> copied;
+  EXPECT_TRUE(support::WaitFor(
+      [&] { return (copied = NumbersIn(store->Subscribe(kNotes).Next())).size() >= 2; },
+      Deadline::After(std::chrono::seconds(30))));
+  EXPECT_THAT(copied, ElementsAre(3, 4));
+}
+
 }  // namespace
 }  // namespace engine::inline libhalo

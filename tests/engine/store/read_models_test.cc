@@ -236,7 +236,7 @@ TEST_F(ReadModelTest, ManyEventsOfOneKeyCostOneStateAndOneCallOfAnIndex) {
     return ++indexed, std::to_string(members.count);
   });
   ASSERT_OK(Commit(*Store::Open(url, {groups, by_size}).value(),
-                   Changes(500, groups.Append("all", "member"))));
+                   Changes(500, groups.Append("all", "1"))));
   EXPECT_LT(Members::most, 20);
   EXPECT_LT(Members::copies, 20);
   EXPECT_LT(indexed.exchange(0), 20);

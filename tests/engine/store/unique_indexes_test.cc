@@ -51,6 +51,15 @@ TEST_F(UniqueIndexesTest, AWriteRecordsTheIndexAgainAfterARestore) {
   EXPECT_THAT(Commit(*store, {kLimits.Put("b", "1")}), LacksIndex());
 }
 
+TEST_F(UniqueIndexesTest, AnIdleProcessRecordsItAgainToo) {
+  Book("a", {1});
+  const auto with_index = OpenWithIndex();
+  RestoreTo(1);
+  EXPECT_TRUE(support::WaitFor(
+      [&] { return testing::Value(Commit(*store, {kLimits.Put("b", "0")}), LacksIndex()); },
+      support::Soon()));
+}
+
 TEST_F(UniqueIndexesTest, RowsThatClashAlreadyAreKeptAndNamed) {
   ASSERT_OK(Commit(*store, {kLimits.Put("a", "1"), kLimits.Put("b", "1"), kLimits.Put("c", "1")}));
   store = OpenWithIndex();

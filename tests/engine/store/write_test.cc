@@ -256,6 +256,13 @@ TEST_F(LibraryTest, ALeadersWriteIsFencedWithoutAskingForIt) {
       writes.push_back(store->Write(Deposit).status());
       Sql("update halo_leases set holder = 'next', token = token + 1 where name = 'interest'");
       writes.push_back(store->Write(Deposit).status());
+      Answers chained;
+      store->ReadAsync([](const Reader&) {},
+                       [&, done = chained.NewCallback()](const absl::Status&) {
+                         store->WriteAsync(Deposit, {}, done);
+                       });
+      EXPECT_TRUE(chained.WaitForAll());
+      EXPECT_EQ(chained.Count(StatusCode::kFailedPrecondition), 1);
       writes.push_back(other->Write(Deposit).status());
       Thread("helper", [&] { writes.push_back(store->Write(Deposit).status()); }).Join();
       is_done = true;
