@@ -21,10 +21,10 @@ class PastStore {
   //
   // Fails as Store::Open does, and with kNotFound if there is no store.
   static absl::StatusOr<PastStore> Open(const std::string& where, std::vector<Stream> streams,
-                                        AsOf point, const StoreOptions& options = {});
+                                        const AsOf& point, const StoreOptions& options = {});
   // Replays all that an open store declares, on this thread. It fails as that store's calls do, so
   // it keeps to the timeout and ends with Store::Stop. Use it in a service.
-  static absl::StatusOr<PastStore> Open(Store& store, AsOf point,
+  static absl::StatusOr<PastStore> Open(Store& store, const AsOf& point,
                                         std::optional<Duration> timeout = {});
 
   // These work as those of Store, and never block. They fail with kOutOfRange if they use a table

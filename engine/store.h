@@ -257,7 +257,7 @@ class Store {
   // to the point, and fails with kOutOfRange if that was compacted past it. PastStore
   // (engine/past.h) has all keys, indexes and derived tables.
   template <class State>
-  absl::StatusOr<State> ReadAsOf(const Table<State>& table, std::string_view key, AsOf point,
+  absl::StatusOr<State> ReadAsOf(const Table<State>& table, std::string_view key, const AsOf& point,
                                  std::optional<Duration> timeout = {}) {
     HALO_ASSIGN_OR_RETURN(const auto state, FoldAsOf(table, key, point, timeout));
     return state == nullptr ? State() : *static_cast<const State*>(state.get());
@@ -285,8 +285,8 @@ class Store {
                  const std::stop_token& stop = {});
 
   // Runs `lead` on a thread of its own whenever this process wins the lease. It must return soon
-  // after the term has ended. Its writes are fenced; other threads must pass `term.fence()`. If it
-  // returns earlier, the lease is released and contested again. A lease's name is
+  // after the term has ended. If it returns earlier, the lease is released and contested again.
+  // Its writes are fenced, and other threads must pass `term.fence()`. A lease's name is
   // [a-z0-9./-]{1,128}, and not `halo/...`.
   //
   // The calls that start a job fail with kAlreadyExists while this store has another job with the
@@ -395,7 +395,8 @@ class Store {
   }
 
   absl::StatusOr<Stream::Definition::State> FoldAsOf(const Stream& table, std::string_view key,
-                                                     AsOf point, std::optional<Duration> timeout);
+                                                     const AsOf& point,
+                                                     std::optional<Duration> timeout);
   absl::StatusOr<WriteResult> Commit(const TypelessWrite& write, const WriteOptions& options);
   void CommitAsync(TypelessWrite write, const WriteOptions& options,
                    Callback<absl::StatusOr<WriteResult>> done);

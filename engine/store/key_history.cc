@@ -31,7 +31,7 @@ auto CollectPagesIn(std::vector<Record>& records) {
   };
 }
 
-void DropAfter(AsOf point, std::vector<Record>& page) {
+void DropAfter(const AsOf& point, std::vector<Record>& page) {
   std::erase_if(page, [point](const Record& record) { return !point.Includes(record); });
 }
 
@@ -44,12 +44,12 @@ absl::StatusOr<std::vector<Record>> KeyHistory::Read(std::size_t limit) const {
   return records;
 }
 
-absl::Status KeyHistory::VisitAsOf(AsOf point, Visit visit) const {
+absl::Status KeyHistory::VisitAsOf(const AsOf& point, Visit visit) const {
   return table_.definition().holds_events ? VisitEventsAsOf(point, visit)
                                           : VisitStateAsOf(point, visit);
 }
 
-absl::Status KeyHistory::VisitEventsAsOf(AsOf point, Visit visit) const {
+absl::Status KeyHistory::VisitEventsAsOf(const AsOf& point, Visit visit) const {
   std::vector<HistoryPart> parts;
   std::size_t bytes = 0;
   RETURN_IF_ERROR(Walk(SIZE_MAX, [&](std::vector<Record> page) {
@@ -79,7 +79,7 @@ absl::Status KeyHistory::VisitEventsAsOf(AsOf point, Visit visit) const {
   return absl::OkStatus();
 }
 
-absl::Status KeyHistory::VisitStateAsOf(AsOf point, Visit visit) const {
+absl::Status KeyHistory::VisitStateAsOf(const AsOf& point, Visit visit) const {
   std::vector<Record> included;
   RETURN_IF_ERROR(Walk(SIZE_MAX, [&](std::vector<Record> page) {
     DropAfter(point, page);

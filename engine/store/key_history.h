@@ -27,7 +27,7 @@ class KeyHistory {
   absl::StatusOr<std::vector<Record>> Read(std::size_t limit) const;
   // Visits the records whose fold is the key's state at `point`, oldest first, until `visit` fails.
   // It has only a few pages in memory, so it reads a long history twice.
-  absl::Status VisitAsOf(AsOf point, Visit visit) const;
+  absl::Status VisitAsOf(const AsOf& point, Visit visit) const;
 
  private:
   // It gets the newest record first, and returns whether it wants the next page.
@@ -37,8 +37,8 @@ class KeyHistory {
   absl::Status Walk(std::size_t limit, TakePage take) const;
   // Passes on up to `limit` records from the one that `newest` lies after.
   absl::Status WalkFrom(Checkpoint newest, std::size_t limit, TakePage take) const;
-  absl::Status VisitEventsAsOf(AsOf point, Visit visit) const;
-  absl::Status VisitStateAsOf(AsOf point, Visit visit) const;
+  absl::Status VisitEventsAsOf(const AsOf& point, Visit visit) const;
+  absl::Status VisitStateAsOf(const AsOf& point, Visit visit) const;
 
   StoreCore& core_;
   const Stream& table_;

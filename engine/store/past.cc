@@ -27,7 +27,7 @@ struct Reach {
 // Neither times nor transactions ever fall, so it searches by halves. For a point below the floor
 // it finds no transaction, and the replay then fails with kOutOfRange.
 absl::StatusOr<Reach> ReachOf(Journal& journal, const Stream& stream, const StreamTail& tail,
-                              AsOf point, Deadline deadline) {
+                              const AsOf& point, Deadline deadline) {
   Reach reach;
   for (std::uint64_t low = std::max<std::uint64_t>(Raw(tail.floor.position), 1),
                      high = Raw(tail.position);
@@ -50,7 +50,7 @@ absl::StatusOr<Reach> ReachOf(Journal& journal, const Stream& stream, const Stre
 // Returns the stream as of `point`. Its health is kOutOfRange if it was compacted past that.
 absl::StatusOr<StreamView> ReplayUntil(Journal& journal, const std::vector<StreamTail>& tails,
                                        const Stream& stream, std::unique_ptr<Projection> projection,
-                                       AsOf point, ReplayOptions options) {
+                                       const AsOf& point, ReplayOptions options) {
   StreamView empty;
   empty.stream = stream.id();
   empty.image = projection->Publish();
@@ -80,8 +80,8 @@ absl::StatusOr<StreamView> ReplayUntil(Journal& journal, const std::vector<Strea
                     .image = loaded.projection->Publish()};
 }
 
-absl::StatusOr<View> ReplayAllUntil(Journal& journal, const Declarations& declared, AsOf point,
-                                    const ReplayOptions& options) {
+absl::StatusOr<View> ReplayAllUntil(Journal& journal, const Declarations& declared,
+                                    const AsOf& point, const ReplayOptions& options) {
   // The tails are of one moment. So the streams fit together, even if the point lies after it.
   ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(options.deadline));
   View view;
@@ -141,7 +141,7 @@ class NewestRecord final : public Projection {
 }  // namespace
 
 absl::StatusOr<std::vector<Record>> FindPastRecord(StoreCore& core, const Stream& table,
-                                                   const std::string& key, AsOf point,
+                                                   const std::string& key, const AsOf& point,
                                                    Deadline deadline,
                                                    const std::atomic<bool>& cancelled) {
   std::vector<Record> newest;
@@ -158,10 +158,10 @@ absl::StatusOr<std::vector<Record>> FindPastRecord(StoreCore& core, const Stream
 }
 
 absl::StatusOr<Checkpoint> FindPastEnd(Journal& journal, const Stream& events, Position end,
-                                       AsOf point, Deadline deadline) {
+                                       const AsOf& point, Deadline deadline) {
   StreamTail tail;
   tail.position = end;
-  ASSIGN_OR_RETURN(const Reach reach, ReachOf(journal, events, tail, std::move(point), deadline));
+  ASSIGN_OR_RETURN(const Reach reach, ReachOf(journal, events, tail, point, deadline));
   return Checkpoint::After(reach.last);
 }
 
@@ -189,7 +189,7 @@ AsOf AsOf::At(Timestamp now) const {
 }
 
 struct PastStore::Replayed {
-  absl::Status Replay(AsOf point, Journal& journal, const ReplayOptions& options) {
+  absl::Status Replay(const AsOf& point, Journal& journal, const ReplayOptions& options) {
     ASSIGN_OR_RETURN(view, ReplayAllUntil(journal, declared, point, options));
     return absl::OkStatus();
   }
@@ -199,7 +199,7 @@ struct PastStore::Replayed {
 };
 
 absl::StatusOr<PastStore> PastStore::Open(const std::string& where, std::vector<Stream> streams,
-                                          AsOf point, const StoreOptions& options) {
+                                          const AsOf& point, const StoreOptions& options) {
   ASSIGN_OR_RETURN(
       Declarations declared,
       Declarations::Make(std::move(streams), {.stops_only_bad_keys = options.stops_only_bad_keys}));
@@ -215,7 +215,7 @@ absl::StatusOr<PastStore> PastStore::Open(const std::string& where, std::vector<
   return PastStore(replayed);
 }
 
-absl::StatusOr<PastStore> PastStore::Open(Store& store, AsOf point,
+absl::StatusOr<PastStore> PastStore::Open(Store& store, const AsOf& point,
                                           std::optional<Duration> timeout) {
   RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kReads));
   RETURN_IF_ERROR(CheckTimeout(timeout));

@@ -68,7 +68,7 @@ absl::StatusOr<std::vector<Record>> Store::History(const Stream& table, std::str
 }
 
 absl::StatusOr<Stream::Definition::State> Store::FoldAsOf(const Stream& table, std::string_view key,
-                                                          AsOf point,
+                                                          const AsOf& point,
                                                           std::optional<Duration> timeout) {
   RETURN_IF_ERROR(CheckRead(timeout));
   RETURN_IF_ERROR(CheckHasHistory(*core_, table));
