@@ -32,7 +32,7 @@ absl::StatusOr<JobList::Claim> JobList::ClaimNames(std::vector<std::string> name
           "; give the new job another name, or destroy the other first");
     }
   }
-  const auto claim = std::make_shared<const std::vector<std::string>>(std::move(names));
+  auto claim = std::make_shared<const std::vector<std::string>>(std::move(names));
   for (const std::string& name : *claim) {
     claims_[name] = claim;
   }

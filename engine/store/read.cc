@@ -80,7 +80,9 @@ absl::StatusOr<Stream::Definition::State> Store::FoldAsOf(const Stream& table, s
     absl::StatusOr<TableRowPtr> next = EvolveRow(without_indexes, row.get(), record, true);
     if (next.ok()) {
       row = *std::move(next);
-    } else if (!IsOutOfMemory(next.status())) {
+      return absl::OkStatus();
+    }
+    if (!IsOutOfMemory(next.status())) {
       refusal = RefusalOf(table, record, next.status());
     }
     return next.status();

@@ -71,7 +71,7 @@ absl::StatusOr<JournalPagePtr> StreamFeed::ReadNextPage(Deadline deadline) const
                               deadline);
   }
   // The audit has no TableImage to tell its histories apart, so its pages are not shared.
-  const auto page = std::make_shared<JournalPage>();
+  auto page = std::make_shared<JournalPage>();
   const auto rows =
       static_cast<int>(std::min(Raw(end_.position) - Raw(from) + 1, kSubscriptionPageRows));
   ASSIGN_OR_RETURN(page->records,

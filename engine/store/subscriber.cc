@@ -334,7 +334,7 @@ absl::StatusOr<std::vector<std::string>> UnknownKeysOf(StoreCore& core,
 // A job that has lost its checkpoint would repeat all its work. No job of this store can start
 // until the result is destroyed.
 absl::StatusOr<JobList::Claim> CheckNotRunning(StoreCore& core, const StoredCheckpoint& stored) {
-  const absl::Status is_running = absl::FailedPreconditionError(
+  absl::Status is_running = absl::FailedPreconditionError(
       "the job " + stored.lease + " still runs; end it in all processes first");
   const absl::StatusOr<JobList::Claim> claim = core.jobs().ClaimNames(stored.Keys());
   if (!claim.ok()) {
