@@ -277,10 +277,10 @@ TEST(HaloServerTest, MetricsTellOfStatementsAndConnections) {
   ASSERT_EQ(made.status, 201) << made.body;
   ASSERT_OK_AND_ASSIGN(const HttpResponse text, client.Get("/metrics"));
   ASSERT_OK_AND_ASSIGN(const auto metrics, support::Exposition::Parse(text.body));
-  // A slow machine can miss the time of two optimistic appends before it takes the lock.
+  // The readiness probe tries an insert now and then, which counts too.
   EXPECT_THAT(metrics.Value("hyperfleet_db_query_duration_seconds_count",
                             {{"operation", "create"}, {"table", "halo_journal"}}),
-              testing::Optional(testing::AnyOf(1, 2, 3)));
+              testing::Optional(testing::Ge(1)));
   EXPECT_GT(metrics.Value("hyperfleet_db_connections_open").value_or(0), 0);
   EXPECT_TRUE(metrics.Value("hyperfleet_db_connections_in_use").has_value());
 }
