@@ -109,7 +109,8 @@ TEST_F(BacklogTest, NoSubscriberGetsAPurgedRecordThatWasReadDuringThePurge) {
 
 TEST_F(BacklogTest, NoSubscriberGetsARecordThatAnotherProcessHasPurged) {
   ASSERT_OK(Commit(*store, {kLimits.Put("a", "1"), kLimits.Remove("a")}));
-  ASSERT_OK(store->Subscribe(kLimits).Next());
+  // A subscriber at the start would catch up anyway.
+  const Checkpoint after_first = Checkpoint::After(store->Subscribe(kLimits).Next().value().at(0));
   // This purge does not wait for other processes, like one that has not heard of them yet.
   const std::string padding = std::string(kPurgeKey) + "/0/0";
   const auto transaction = engine->behind->journal().Begin(support::Soon()).value();
@@ -119,7 +120,8 @@ TEST_F(BacklogTest, NoSubscriberGetsARecordThatAnotherProcessHasPurged) {
   ASSERT_OK(transaction->Append(rows.rows(), {}));
   ASSERT_OK(transaction->Commit(support::Soon()).why);
   ASSERT_OK(Compactor(engine->journal(), {}).RaiseTo(kLimits.id(), Position{3}, options.timeout));
-  EXPECT_THAT(store->Subscribe(kLimits).Next().status(), StatusIs(StatusCode::kOutOfRange));
+  EXPECT_THAT(store->Subscribe(kLimits, after_first).Next().status(),
+              StatusIs(StatusCode::kOutOfRange));
 }
 
 }  // namespace
