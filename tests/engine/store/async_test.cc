@@ -82,11 +82,8 @@ TEST_F(LibraryTest, BadArgumentsAndExceptionsReachTheCallbackAndEndNothingElse) 
   store->Stop();
 }
 
-TEST(LibraryCallbackTest, CallbackMayDestroyTheStore) {
-  Answers answers;
-  auto store = Store::Open(":memory:", {kAccounts, kNotes}).value();
+void DestroyInACallback(std::unique_ptr<Store> store) {
   Store& open = *store;
-  open.NextAsync(kNotes, {}, std::chrono::hours(1), answers.NewCallback());
   std::atomic<bool> has_returned = false;
   std::atomic<bool> is_destroyed = false;
   open.WriteAsync(Deposit, {}, [&, store = std::move(store)](const auto& /*result*/) mutable {
@@ -96,6 +93,13 @@ TEST(LibraryCallbackTest, CallbackMayDestroyTheStore) {
   });
   has_returned = true;
   ASSERT_TRUE(support::WaitFor([&] { return is_destroyed.load(); }, support::Soon()));
+}
+
+TEST(LibraryCallbackTest, CallbackMayDestroyTheStore) {
+  Answers answers;
+  auto store = Store::Open(":memory:", {kAccounts, kNotes}).value();
+  store->NextAsync(kNotes, {}, std::chrono::hours(1), answers.NewCallback());
+  DestroyInACallback(std::move(store));
   EXPECT_EQ(answers.Count(StatusCode::kCancelled), 1);
 }
 
@@ -107,15 +111,7 @@ TEST(LibraryCallbackTest, CallsThatBeginWhileACallbackDestroysTheStoreGetTheirCa
     open.WriteAsync(Deposit, {}, answers.NewCallback());
     open.ReadAsync([](const Reader&) {}, answers.NewCallback());
   });
-  std::atomic<bool> has_returned = false;
-  std::atomic<bool> is_destroyed = false;
-  open.WriteAsync(Deposit, {}, [&, store = std::move(store)](const auto& /*result*/) mutable {
-    support::WaitFor([&] { return has_returned.load(); }, support::Soon());
-    store.reset();
-    is_destroyed = true;
-  });
-  has_returned = true;
-  ASSERT_TRUE(support::WaitFor([&] { return is_destroyed.load(); }, support::Soon()));
+  DestroyInACallback(std::move(store));
   EXPECT_TRUE(answers.HasAll());
   EXPECT_EQ(answers.Count(StatusCode::kCancelled), 2);
 }
