@@ -30,7 +30,7 @@ class Proof {
   // Acknowledged or Failed, or on that of Ask; must not block.
   using Asker = std::function<void(const absl::Status&)>;
 
-  // What is to be proven.
+  // A caller asks for the proof of one of these.
   enum class Claim {
     kPrimary,              // The server that answered has not been replaced.
     kPrimaryAndUnopposed,  // There is no objection either.

@@ -2,8 +2,9 @@
 // stream. They are in memory, change with it, and can be read in a write, which then depends on
 // them. docs/library/read-models.md is their manual.
 //
-// They have no records, so a program can add or remove one at any start. Their functions follow the
-// rules of a table's function (engine/table.h). A name is [a-z0-9-]{1,64}, and unique in a store.
+// They have no records, so a program can add or remove one at any start. Only a unique index must
+// also be dropped (Store::DropUniqueIndex). Their functions follow the rules of a table's function
+// (engine/table.h). A name is [a-z0-9-]{1,64}, and unique in a store.
 
 #pragma once
 

@@ -66,8 +66,9 @@ struct StoreOptions {
   bool use_checkpoints = true;
   // This many Async calls can be in flight. One more fails at once with kResourceExhausted.
   std::size_t max_calls = 16'384;
-  // If a table's function refuses a stored record, only reads and writes of that record's key fail,
-  // with kDataLoss. Otherwise all calls do. No snapshot is saved while a key is stopped.
+  // If a table's function refuses a stored record, only the calls that use that record's key, or an
+  // index or derived table of that table, fail with kDataLoss. Otherwise all calls do. No snapshot
+  // is saved while a key is stopped.
   bool stops_only_bad_keys = false;
   // A store has one clock, for its records, Reader::now, AsOf::Ago and its retentions. On Postgres
   // that is the database's. Otherwise it is this one, such as a test's, or else the machine's. It
@@ -109,9 +110,8 @@ struct Decision : absl::StatusOr<Changes> {
 };
 
 struct WriteOptions {
-  // Of a tenant's writes with one key, at most one commits within kAnswerLifetime. The later ones
-  // get its result, or kAlreadyExists if their `request` differs. A refusal does not use the key
-  // up.
+  // The store commits only one write with this key and tenant within kAnswerLifetime. A later one
+  // gets its result, or kAlreadyExists if the `request` differs. A refusal leaves the key unused.
   std::string retry_key = {};
   // A retry key needs this. It has all that the caller asked for, such as the request's body or the
   // call's arguments. The store keeps a SHA-256 of it, and one of the key and the tenant.

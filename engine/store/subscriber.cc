@@ -132,7 +132,7 @@ class UnhandledEvents {
   std::vector<Record> events_;
 };
 
-// What a leader remembers during its term.
+// A job's leader keeps this from one commit to the next, until its term ends.
 struct TermProgress {
   UnhandledEvents unhandled;
   bool has_marked_start = false;

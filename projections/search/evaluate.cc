@@ -19,7 +19,7 @@
 namespace projections::search {
 namespace {
 
-// What a field of a resource says, as the type that a test compares.
+// A cell holds the value of a resource's field, in the type that a test compares.
 using Cell = std::variant<std::monostate, std::string_view, Decimal, engine::Timestamp>;
 
 std::strong_ordering Compare(const Cell& cell, const Value& value) {

@@ -86,7 +86,7 @@ class SynchronousStandbyTest : public testing::Test {
   std::unique_ptr<Replicas> replicas_;
 };
 
-// What docs/operate/failures.md says of it.
+// docs/operate/failures.md promises this while the standby is down.
 TEST_F(SynchronousStandbyTest, WithoutTheStandbyNothingIsAcknowledgedAndOnlyOldDataIsRead) {
   ASSERT_NO_FATAL_FAILURE(Serve({"--require-synchronous"}));
   ASSERT_TRUE(replicas_->Kill(0, "kept"));

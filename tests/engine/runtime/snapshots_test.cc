@@ -1,4 +1,4 @@
-// What a program on the library finds in its snapshot_dir, and what it leaves there.
+// These tests check which files of its snapshot_dir a program on the library loads and removes.
 
 #include "engine/runtime/snapshots.h"
 

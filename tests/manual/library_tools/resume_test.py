@@ -74,7 +74,7 @@ class ResumeTest(StoreCase):
             for command in ["cat"], ["tail"], ["export", "--file", self.folder / "export"]:
                 self.assert_fails("--from 5 lies beyond the end, which is at position 3", "halo",
                                   "journal", *command, *store.flags, "--stream=orders", "--from=5")
-            # Of all streams, one that is long enough will do.
+            # Without --stream, a position is accepted if any stream reaches it.
             everything = ["halo", "journal", "cat", *store.flags, "--from"]
             self.assertIn("people", {row["stream"] for row in lines(output(*everything, 5))})
             self.assert_fails("beyond the end", *everything, 50)
