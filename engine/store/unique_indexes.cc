@@ -36,8 +36,7 @@ bool DeclaresUnique(const TableSpec& table, const std::string& name) {
 }
 
 // Returns the change that puts the table's unique indexes in force, or none if they are.
-Changes AddIndexes(const TableSpec& table, const Reader& state, bool includes_dropped) {
-  const UniqueIndexes* recorded = state.Find(UniqueIndexTable(), table.stream.name());
+Changes AddIndexes(const TableSpec& table, const UniqueIndexes* recorded, bool includes_dropped) {
   UniqueIndexes added;
   for (const Stream& index : table.indexes) {
     if (index.definition().is_unique && (recorded == nullptr || !recorded->contains(index.name()) ||
@@ -48,7 +47,7 @@ Changes AddIndexes(const TableSpec& table, const Reader& state, bool includes_dr
   if (added.empty()) {
     return {};
   }
-  added.merge(state.Get(UniqueIndexTable(), table.stream.name()));
+  added.merge(recorded == nullptr ? UniqueIndexes() : UniqueIndexes(*recorded));
   return {UniqueIndexTable().Put(table.stream.name(), TextOfIndexes(added))};
 }
 
@@ -65,7 +64,8 @@ const StateTable<UniqueIndexes>& UniqueIndexTable() {
 
 // An older release may still run after the drop of its index, and must not bring that back.
 Decision KeepUniqueIndexes(const TableSpec& table, const Reader& state) {
-  if (const UniqueIndexes* recorded = state.Find(UniqueIndexTable(), table.stream.name())) {
+  const UniqueIndexes* recorded = state.Find(UniqueIndexTable(), table.stream.name());
+  if (recorded != nullptr) {
     for (const auto& [name, is_in_force] : *recorded) {
       if (!GUARD("library.declares-unique", !is_in_force || DeclaresUnique(table, name))) {
         return absl::FailedPreconditionError(absl::StrFormat(
@@ -75,14 +75,16 @@ Decision KeepUniqueIndexes(const TableSpec& table, const Reader& state) {
       }
     }
   }
-  return AddIndexes(table, state, false);
+  return AddIndexes(table, recorded, false);
 }
 
 absl::Status RecordUniqueIndexes(StoreCore& core, bool includes_dropped) {
   const auto missing = [&](const Reader& state) {
     Changes changes;
     for (const TableSpecPtr& table : core.declared().tables()) {
-      std::ranges::move(AddIndexes(*table, state, includes_dropped), std::back_inserter(changes));
+      const UniqueIndexes* recorded = state.Find(UniqueIndexTable(), table->stream.name());
+      std::ranges::move(AddIndexes(*table, recorded, includes_dropped),
+                        std::back_inserter(changes));
     }
     return changes;
   };
