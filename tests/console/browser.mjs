@@ -31,6 +31,9 @@ const UNUSED_FEATURES = [
   'DestroyProfileOnBrowserClose',
 ];
 
+/** Chromium says this if a test types into a field before the next frame has focused it. */
+const EARLY_FOCUS = /^Autofocus processing was blocked/;
+
 const launch = () =>
   packages('playwright-core').chromium.launch({
     executablePath,
@@ -53,7 +56,8 @@ class Tab {
     Object.assign(this, { server, page, problems });
     page.on('console', (message) => {
       const line = `${message.text()} ${message.location().url}`;
-      if (!this.expected.test(line)) problems.push(`The browser logged: ${line}`);
+      if (this.expected.test(line) || EARLY_FOCUS.test(line)) return;
+      problems.push(`The browser logged: ${line}`);
     });
     page.on('pageerror', (error) => problems.push(error.stack));
     page.on('request', (request) => {
