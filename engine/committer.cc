@@ -450,8 +450,7 @@ Batch Committer::NewBatch(const Question& question, absl::Status audit_health) c
   return batch;
 }
 
-bool Committer::IsTooLate(const PendingCommand& pending) const {
-  const Duration now = options_.clock->SinceBoot();
+bool Committer::IsTooLate(const PendingCommand& pending, Duration now) const {
   const Duration left = pending.command->deadline().Remaining();
   const Duration needed = estimate_->Needed(now - pending.arrived, now);
   return GUARD_AGAINST("committer.too-late", left > Duration::zero() && left < needed);
@@ -464,13 +463,14 @@ void Committer::JudgeAll(Commands& commands, const View& view, const LockedState
       GUARD("committer.batch-time", !options_.batch_time)
           ? Deadline::Infinite()
           : Deadline::After(options_.batch_time.value_or(Duration()), *options_.clock);
+  const Duration began = options_.clock->SinceBoot();
   Commands later;
   Counters seen;
   for (bool is_open = true; is_open && !commands.empty();) {
     PendingCommand pending = std::move(commands.front());
     commands.pop_front();
     const bool alone = pending.stage == Stage::kAlone;
-    if (IsTooLate(pending)) {
+    if (IsTooLate(pending, began)) {
       ++seen.too_late;
       pending.command->Finish(
           {.why = absl::DeadlineExceededError("the write has too little time left to commit")});

@@ -168,7 +168,7 @@ class Committer {
   absl::Status AuditHealth(const LockedState& state) const;
   Batch NewBatch(const Question& question, absl::Status audit_health) const;
   void EndHeldAnswers(Batch& batch, const CommitOutcome& outcome);
-  bool IsTooLate(const PendingCommand& pending) const;
+  bool IsTooLate(const PendingCommand& pending, Duration now) const;
   void JudgeAll(Commands& commands, const View& view, const LockedState& state, Batch& batch);
   // `expires` is that of an optimistic transaction.
   void Settle(Batch batch, const LockedState& state, std::optional<Timestamp> expires = {});

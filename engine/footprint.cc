@@ -14,8 +14,8 @@ bool ChangedFacts::Touch(const Footprint& footprint) const {
     const auto first = facts_.lower_bound(prefix);
     return first != facts_.end() && std::string_view(*first).starts_with(prefix);
   };
-  return std::ranges::any_of(footprint.reads(), changed) ||
-         std::ranges::any_of(footprint.writes(), changed) ||
+  return std::ranges::any_of(footprint.writes(), changed) ||
+         std::ranges::any_of(footprint.reads(), changed) ||
          std::ranges::any_of(footprint.prefixes(), changed_under);
 }
 

@@ -31,6 +31,10 @@ std::size_t JudgeLaterRounds(std::deque<PendingCommand>& deferred, const View& v
          GUARD("rounds.folded", uncommitted.Advance(batch.rows()))) {
     batch.BeginRound();
     for (PendingCommand* pending : std::exchange(waiting, {})) {
+      if (batch.WaitsForRound(*pending)) {
+        waiting.push_back(pending);
+        continue;
+      }
       if (!has_time()) {
         break;
       }

@@ -59,10 +59,8 @@ Call::Call(Timers& timers, Deadline deadline, Duration grace)
       abandon_key_(timers.NewKey(Deadline::After(deadline.Remaining() + grace))) {}
 
 void Call::Start(const std::stop_token& stop) {
-  const auto end = [self = shared_from_this(), stop] {
-    stop.stop_requested() ? self->End(CancelledByCallerError()) : self->Abandon();
-  };
-  timers_.Add(abandon_key_, end, {}, stop);
+  stop_ = stop;
+  timers_.Add(abandon_key_, [self = shared_from_this()] { self->Abandon(); }, {}, stop);
   AttemptUnlessStopped();
 }
 
@@ -99,7 +97,9 @@ void Call::EndAttempt(const absl::Status& status) {
 
 void Call::Abandon() {
   absl::Status why = StoppedError();
-  if (!timers_.is_stopped()) {
+  if (stop_.stop_requested()) {
+    why = CancelledByCallerError();
+  } else if (!timers_.is_stopped()) {
     const MutexLock lock(mutex_);
     why = TimeoutError(last_error_);
   }

@@ -44,6 +44,7 @@ class Call : public std::enable_shared_from_this<Call> {
   Timers& timers_;
   const Deadline deadline_;
   const Timers::Key abandon_key_;
+  std::stop_token stop_;  // Start sets it before another thread knows the call.
   std::atomic<bool> has_ended_ = false;
   Mutex mutex_;
   absl::Status last_error_ ABSL_GUARDED_BY(mutex_);
