@@ -3,6 +3,7 @@
 #include "engine/store/call.h"
 #include "engine/store/padding.h"
 #include "engine/store/stream_feed.h"
+#include "engine/store/table_image.h"
 #include "tests/engine/store/own_reads.h"
 
 namespace engine::inline libhalo {
@@ -14,6 +15,17 @@ class BacklogTest : public OwnReadsTest {
     for (std::uint32_t id = 10; id < 30; ++id) {
       declared.push_back(logs.emplace_back(id, "log-" + std::to_string(id)));
     }
+  }
+
+  // Begins a purge that does not wait for other processes, like one that has not heard of them yet.
+  void AppendPurgePadding() const {
+    const std::string padding = std::string(kPurgeKey) + "/0/0";
+    const auto transaction = engine->behind->journal().Begin(support::Soon()).value();
+    support::RowBuilder rows(transaction->Read({}).value());
+    rows.Add(kLimits.id(), padding, "", Position::kBeforeFirst, kTombstone | kStateRecord);
+    rows.Add(kLimits.id(), padding, "", Position::kBeforeFirst, kTombstone | kStateRecord);
+    ASSERT_OK(transaction->Append(rows.rows(), {}));
+    ASSERT_OK(transaction->Commit(support::Soon()).why);
   }
 
   // The records count from 0, and each write appends `run` of them to the next of the logs.
@@ -102,23 +114,33 @@ TEST_F(BacklogTest, NoSubscriberGetsAPurgedRecordThatWasReadDuringThePurge) {
   ASSERT_OK(Commit(*store, {kLimits.Put("a", "1"), kLimits.Remove("a")}));
   // The purge has appended its padding, and reads the rows that it will remove.
   engine->after_rows.Set(
-      [this] { EXPECT_EQ(store->Subscribe(kLimits).Next().value().size(), 4U); });
+      [this] { EXPECT_EQ(store->Subscribe(kLimits).Next().value().at(0).key, "a"); });
   ASSERT_OK(store->Purge(kLimits));
   EXPECT_THAT(store->Subscribe(kLimits).Next().status(), StatusIs(StatusCode::kOutOfRange));
+}
+
+TEST_F(BacklogTest, AProcessThatStartsDuringAPurgeKeepsNoPurgedRecord) {
+  ASSERT_OK(Commit(*store, Changes(1500, kLimits.Put("a", "1"))));
+  AppendPurgePadding();
+  ASSERT_OK(Commit(*store, Changes(1500, kLimits.Put("b", "1"))));
+  std::unique_ptr<Store> started;
+  const auto skips_padding = [&] {
+    started = OpenPeer();
+    const ViewPtr view = started->runtime().main().Last();
+    return TableImage::In(*view, kLimits).purged == Tx();
+  };
+  ASSERT_TRUE(support::WaitFor(skips_padding, support::Soon()));
+  ASSERT_OK(started->Subscribe(kLimits).Next());
+  ASSERT_OK(
+      Compactor(engine->journal(), {}).RaiseTo(kLimits.id(), Position{1501}, options.timeout));
+  EXPECT_THAT(started->Subscribe(kLimits).Next().status(), StatusIs(StatusCode::kOutOfRange));
 }
 
 TEST_F(BacklogTest, NoSubscriberGetsARecordThatAnotherProcessHasPurged) {
   ASSERT_OK(Commit(*store, {kLimits.Put("a", "1"), kLimits.Remove("a")}));
   // A subscriber at the start would catch up anyway.
   const Checkpoint after_first = Checkpoint::After(store->Subscribe(kLimits).Next().value().at(0));
-  // This purge does not wait for other processes, like one that has not heard of them yet.
-  const std::string padding = std::string(kPurgeKey) + "/0/0";
-  const auto transaction = engine->behind->journal().Begin(support::Soon()).value();
-  support::RowBuilder rows(transaction->Read({}).value());
-  rows.Add(kLimits.id(), padding, "", Position::kBeforeFirst, kTombstone | kStateRecord);
-  rows.Add(kLimits.id(), padding, "", Position::kBeforeFirst, kTombstone | kStateRecord);
-  ASSERT_OK(transaction->Append(rows.rows(), {}));
-  ASSERT_OK(transaction->Commit(support::Soon()).why);
+  AppendPurgePadding();
   ASSERT_OK(Compactor(engine->journal(), {}).RaiseTo(kLimits.id(), Position{3}, options.timeout));
   EXPECT_THAT(store->Subscribe(kLimits, after_first).Next().status(),
               StatusIs(StatusCode::kOutOfRange));

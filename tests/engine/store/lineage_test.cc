@@ -84,6 +84,19 @@ TEST_F(LibraryLineageTest, RefusesAnEmptiedAndThenAnotherStoreUntilItsOwnIsBack)
   EXPECT_EQ(store->Subscribe(Store::AuditLog()).Next().value().size(), 1U);
 }
 
+// The checkpoint of a subscriber at the start also fits the records of another store.
+TEST_F(LibraryLineageTest, ASubscriberAtTheStartGetsNoRecordOfAnotherStore) {
+  ASSERT_OK(Commit(*store, Changes(1500, kAccounts.Append("a", "2"))));
+  store.reset();
+  Sql("create table other (like halo_journal including all);"
+      "insert into other select * from halo_journal");
+  RestoreTo(0);
+  store = OpenPeer(std::chrono::seconds(3));
+  ASSERT_OK(Commit(*store, Changes(5000, kAccounts.Append("a", "1"))));
+  Sql("drop table halo_journal cascade; alter table other rename to halo_journal");
+  EXPECT_FALSE(store->Subscribe(kAccounts).Next().ok());
+}
+
 TEST_F(LibraryLineageTest, RefusesAStoreThatIsDetachedUnderIt) {
   support::ExpectErrorLogs();
   Book("a", {1});
