@@ -1,6 +1,8 @@
 #include "engine/postgres/address.h"
 
 #include <algorithm>
+#include <cstdlib>
+#include <initializer_list>
 #include <memory>
 #include <string_view>
 
@@ -26,6 +28,21 @@ constexpr std::string_view kEncodingHint =
     "in a user name or password write @ as %40, / as %2F, ? as %3F and % as %25";
 
 constexpr std::string_view kSearchPathSetting = "search_path=";
+constexpr std::string_view kRoleSetting = "role=";
+
+// For each keyword whose value comes from the environment, the name of its variable.
+using Variables = std::map<std::string, std::string>;
+
+// `keywords` are those whose values have led to the refusal.
+absl::Status Refusal(std::string message, const Variables& variables,
+                     std::initializer_list<const char*> keywords) {
+  for (const char* keyword : keywords) {
+    if (const auto found = variables.find(keyword); found != variables.end()) {
+      message += absl::StrFormat("; the environment variable %s sets %s", found->second, keyword);
+    }
+  }
+  return absl::InvalidArgumentError(message);
+}
 
 // Libpq ends the credentials at the first `@` and finds none behind a `/`. It would take the rest
 // of such a password for a host, and messages would show it. A database name may contain `@`.
@@ -65,8 +82,34 @@ std::optional<std::string_view> UnknownKey(std::string_view url, std::string_vie
   return key;
 }
 
+// Says what is wrong with a URL that was copied from a shell or from another driver's settings.
+// Returns nothing for any other text.
+std::string_view FaultOfBeginning(std::string_view url) {
+  if (url.starts_with('"') || url.starts_with('\'')) {
+    return "begins with a quote; remove the quotes around it";
+  }
+  if (url.starts_with("jdbc:")) {
+    return "begins with jdbc:; remove that, and the parameters that only JDBC knows";
+  }
+  const std::size_t end = url.find("://");
+  const std::string_view head = url.substr(0, end);
+  if (end == std::string_view::npos || head == "postgresql" || head == "postgres") {
+    return "";
+  }
+  if (head.ends_with("postgresql") || head.ends_with("postgres")) {
+    return "has other text in front of it, such as DATABASE_URL= or psql; keep only the URL, "
+           "without quotes";
+  }
+  return head.find('=') == std::string_view::npos
+             ? "has a scheme that libpq does not know; begin it with postgresql://"
+             : "";
+}
+
 // Libpq's own message can quote the URL, and with it a password.
 absl::Status InvalidUrl(std::string_view url, std::string_view error) {
+  if (const std::string_view fault = FaultOfBeginning(url); !fault.empty()) {
+    return absl::InvalidArgumentError("the database URL " + std::string(fault));
+  }
   const std::optional<std::string_view> key = UnknownKey(url, error);
   if (!key.has_value()) {
     return absl::InvalidArgumentError(
@@ -83,7 +126,7 @@ absl::Status InvalidUrl(std::string_view url, std::string_view error) {
 
 // What the URL says, over what the environment and libpq say. It lacks libpq's default sslmode,
 // because ChooseAuthorities has the last word on that.
-absl::StatusOr<ServerParams> ParseUrl(const std::string& url) {
+absl::StatusOr<ServerParams> ParseUrl(const std::string& url, Variables& variables) {
   if (!GUARD("postgres.url-credentials", !HasUnencodedCredentials(url))) {
     return absl::InvalidArgumentError(
         absl::StrFormat("the database URL has an @ in an unexpected place; %s", kEncodingHint));
@@ -95,10 +138,16 @@ absl::StatusOr<ServerParams> ParseUrl(const std::string& url) {
     return InvalidUrl(url, error == nullptr ? "" : error);
   }
   ServerParams params;
-  const auto take = [&params](const PQconninfoOption* option) {
+  const auto take = [&](const PQconninfoOption* option, bool is_default) {
     for (; option->keyword != nullptr; ++option) {
-      if (option->val != nullptr && option->val[0] != '\0') {
-        params[option->keyword] = option->val;
+      if (option->val == nullptr || option->val[0] == '\0') {
+        continue;
+      }
+      params[option->keyword] = option->val;
+      if (is_default && option->envvar != nullptr && std::getenv(option->envvar) != nullptr) {
+        variables[option->keyword] = option->envvar;
+      } else {
+        variables.erase(option->keyword);
       }
     }
   };
@@ -106,13 +155,13 @@ absl::StatusOr<ServerParams> ParseUrl(const std::string& url) {
   if (defaults == nullptr) {
     return absl::ResourceExhaustedError("no memory to read the database URL");
   }
-  take(defaults.get());
+  take(defaults.get(), /*is_default=*/true);
   if (ParamOf(params, "sslmode") == "prefer") {
     params.erase("sslmode");
   }
-  take(given.get());
+  take(given.get(), /*is_default=*/false);
   if (params.contains("service")) {
-    return absl::InvalidArgumentError("the database URL may not name a service file");
+    return Refusal("a database connection may not use a service file", variables, {"service"});
   }
   return params;
 }
@@ -163,7 +212,8 @@ bool HasHole(const std::vector<std::string>& list) {
   return list.size() > 1 && std::ranges::count(list, "") != 0;
 }
 
-absl::StatusOr<std::vector<ServerParams>> SplitServers(const ServerParams& params) {
+absl::StatusOr<std::vector<ServerParams>> SplitServers(const ServerParams& params,
+                                                       const Variables& variables) {
   const std::vector<std::string> hosts = SplitList(params, "host");
   const std::vector<std::string> addresses = SplitList(params, "hostaddr");
   const std::vector<std::string> ports = SplitList(params, "port");
@@ -172,10 +222,12 @@ absl::StatusOr<std::vector<ServerParams>> SplitServers(const ServerParams& param
     return list.empty() || list.size() == count;
   };
   if (!fits(hosts) || !fits(addresses) || (!fits(ports) && ports.size() != 1)) {
-    return absl::InvalidArgumentError("the database URL has lists of hosts of different length");
+    return Refusal("the database's lists of hosts and ports differ in length", variables,
+                   {"host", "hostaddr", "port"});
   }
   if (!GUARD("postgres.url-list", !HasHole(hosts) && !HasHole(addresses))) {
-    return absl::InvalidArgumentError("the database URL has a list of hosts with an empty place");
+    return Refusal("the database's list of hosts has an empty place", variables,
+                   {"host", "hostaddr"});
   }
   std::vector<ServerParams> servers(count, params);
   const auto put = [&servers](const std::string& name, const std::vector<std::string>& list) {
@@ -235,11 +287,22 @@ std::vector<std::string> SettingsOf(const std::string& options) {
   return settings;
 }
 
-// The search path says where our tables are. Whatever else a session needs we set ourselves; a
-// setting hidden in a URL could only weaken it.
+// Returns the value of the last setting in the server's `options` that begins with `prefix`.
+std::optional<std::string> SettingOf(const ServerParams& server, std::string_view prefix) {
+  std::optional<std::string> value;
+  for (const std::string& setting : SettingsOf(ParamOf(server, "options"))) {
+    if (setting.starts_with(prefix)) {
+      value = setting.substr(prefix.size());
+    }
+  }
+  return value;
+}
+
+// The search path says where our tables are, and the role whose rights apply. Whatever else a
+// session needs we set ourselves; a setting hidden in a URL could only weaken it.
 bool AreHarmless(const std::string& options) {
   return std::ranges::all_of(SettingsOf(options), [](const std::string& setting) {
-    return setting.starts_with(kSearchPathSetting);
+    return setting.starts_with(kSearchPathSetting) || setting.starts_with(kRoleSetting);
   });
 }
 
@@ -265,35 +328,39 @@ std::vector<std::string> IdentifiersOf(std::string_view list) {
 }
 
 // Refuses what would make `sslmode=verify-full` mean something else than it says.
-absl::Status CheckEncryption(ServerParams& server) {
+absl::Status CheckEncryption(ServerParams& server, const Variables& variables) {
   if (!GUARD("postgres.tls", ParamOf(server, "sslmode") == "verify-full")) {
-    return absl::InvalidArgumentError(
+    return Refusal(
         absl::StrFormat("database host %s is not this machine and sslmode is not verify-full; "
                         "%s allows it",
-                        Describe(server), CuresOfProgram().insecure_tls));
+                        Describe(server), CuresOfProgram().insecure_tls),
+        variables, {"host", "hostaddr", "sslmode"});
   }
   // With Kerberos encryption libpq does without TLS, and so without looking at a certificate.
   if (!GUARD("postgres.tls-kerberos", ParamOf(server, "gssencmode") != "require")) {
-    return absl::InvalidArgumentError(absl::StrFormat(
-        "gssencmode=require takes the place of TLS; %s allows it", CuresOfProgram().insecure_tls));
+    return Refusal(absl::StrFormat("gssencmode=require takes the place of TLS; %s allows it",
+                                   CuresOfProgram().insecure_tls),
+                   variables, {"gssencmode"});
   }
   server["gssencmode"] = "disable";
   const std::string least = ParamOf(server, "ssl_min_protocol_version");
   if (!GUARD("postgres.tls-version", least.empty() || least == "TLSv1.2" || least == "TLSv1.3")) {
-    return absl::InvalidArgumentError(absl::StrFormat(
-        "ssl_min_protocol_version is below TLSv1.2; %s allows it", CuresOfProgram().insecure_tls));
+    return Refusal(absl::StrFormat("ssl_min_protocol_version is below TLSv1.2; %s allows it",
+                                   CuresOfProgram().insecure_tls),
+                   variables, {"ssl_min_protocol_version"});
   }
   return absl::OkStatus();
 }
 
-absl::Status CheckSession(bool many, const ServerParams& server) {
+absl::Status CheckSession(bool many, const ServerParams& server, const Variables& variables) {
   if (!GUARD("postgres.url-options", AreHarmless(ParamOf(server, "options")))) {
-    return absl::InvalidArgumentError("the database URL's options may set the search_path only");
+    return Refusal("a database connection's options may set only the search_path and the role",
+                   variables, {"options"});
   }
   const std::string wanted = ParamOf(server, "target_session_attrs");
   if (many && !wanted.empty() && wanted != "any" && wanted != "read-write" && wanted != "primary") {
-    return absl::InvalidArgumentError(
-        "target_session_attrs has to be read-write: a standby cannot be written");
+    return Refusal("target_session_attrs has to be read-write: a standby cannot be written",
+                   variables, {"target_session_attrs"});
   }
   return absl::OkStatus();
 }
@@ -317,16 +384,17 @@ absl::StatusOr<std::vector<ServerParams>> ParseAddress(const std::string& url, b
   if (trimmed.empty()) {
     return absl::InvalidArgumentError("the database URL is empty");
   }
-  ASSIGN_OR_RETURN(const ServerParams params, ParseUrl(trimmed));
-  ASSIGN_OR_RETURN(std::vector<ServerParams> servers, SplitServers(params));
+  Variables variables;
+  ASSIGN_OR_RETURN(const ServerParams params, ParseUrl(trimmed, variables));
+  ASSIGN_OR_RETURN(std::vector<ServerParams> servers, SplitServers(params, variables));
   const bool many = servers.size() > 1;
   for (ServerParams& server : servers) {
     const bool must_verify = !insecure_tls && !IsThisMachine(server);
     ChooseAuthorities(must_verify, server);
     if (must_verify) {
-      RETURN_IF_ERROR(CheckEncryption(server));
+      RETURN_IF_ERROR(CheckEncryption(server, variables));
     }
-    RETURN_IF_ERROR(CheckSession(many, server));
+    RETURN_IF_ERROR(CheckSession(many, server, variables));
     AddDefaults(application_name, server);
   }
   return servers;
@@ -338,13 +406,12 @@ std::string ParamOf(const ServerParams& params, const std::string& name) {
 }
 
 std::optional<std::vector<std::string>> SearchPathOf(const ServerParams& server) {
-  std::optional<std::vector<std::string>> path;
-  for (const std::string& setting : SettingsOf(ParamOf(server, "options"))) {
-    if (setting.starts_with(kSearchPathSetting)) {
-      path = IdentifiersOf(setting.substr(kSearchPathSetting.size()));
-    }
-  }
-  return path;
+  const std::optional<std::string> path = SettingOf(server, kSearchPathSetting);
+  return path ? std::optional(IdentifiersOf(*path)) : std::nullopt;
+}
+
+std::string RoleOf(const ServerParams& server) {
+  return SettingOf(server, kRoleSetting).value_or("");
 }
 
 bool IsSocketPath(const std::string& host) {

@@ -24,9 +24,10 @@ using ServerParams = std::map<std::string, std::string>;
 // PGSSLMODE, ...) count as if they were written in the URL. Refused as well is what would weaken
 // that unseen: an empty place in a list of hosts (the environment fills it), an encryption that
 // takes the place of TLS or a TLS before 1.2, a service file, `options` that set anything but the
-// search_path, and of several hosts a standby.
+// search_path and the role, and of several hosts a standby.
 //
-// Fails with kInvalidArgument. No message contains the password.
+// Fails with kInvalidArgument. No message contains the password. If a refused value comes from the
+// environment, the message names its variable.
 absl::StatusOr<std::vector<ServerParams>> ParseAddress(const std::string& url, bool insecure_tls,
                                                        const std::string& application_name);
 
@@ -36,6 +37,9 @@ std::string ParamOf(const ServerParams& params, const std::string& name);
 // Returns the schemas of the search path that the server's `options` set, or nothing if they set
 // none. `$user` stays as it is.
 std::optional<std::vector<std::string>> SearchPathOf(const ServerParams& server);
+
+// Returns the role that the server's `options` set; empty if they set none.
+std::string RoleOf(const ServerParams& server);
 
 // Whether libpq takes this `host` for a unix socket.
 bool IsSocketPath(const std::string& host);

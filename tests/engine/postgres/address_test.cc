@@ -1,6 +1,7 @@
 #include "engine/postgres/address.h"
 
 #include <cstdlib>
+#include <tuple>
 
 #include <gmock/gmock.h>
 
@@ -74,6 +75,49 @@ TEST(AddressTest, TheEnvironmentCountsAsTheUrlDoes) {
   EXPECT_THAT(Parse("postgresql://localhost/halo"), refused);
 }
 
+TEST(AddressTest, ARefusalNamesTheVariableThatCausedIt) {
+  const auto refusal = [](const std::string& url) { return Parse(url).status().ToString(); };
+  const std::string local = "postgresql://localhost/halo";
+  const std::string remote = "postgresql://db.example/halo?sslmode=verify-full";
+  for (const auto& [name, value, url] :
+       {std::tuple("PGOPTIONS", "-c statement_timeout=5s", local),
+        {"PGSERVICE", "halo", local},
+        {"PGHOST", "db.example", "postgresql:///halo"},
+        {"PGHOSTADDR", "10.0.0.1", local},
+        {"PGPORT", "1,2", local},
+        {"PGSSLMODE", "require", "postgresql://db.example/halo"},
+        {"PGGSSENCMODE", "require", remote},
+        {"PGSSLMINPROTOCOLVERSION", "TLSv1", remote},
+        {"PGTARGETSESSIONATTRS", "standby", "host=localhost,localhost"}}) {
+    const Variable variable(name, value);
+    EXPECT_THAT(refusal(url), testing::AllOf(HasSubstr(name), Not(HasSubstr("URL"))));
+  }
+  const Variable harmless("PGOPTIONS", "-csearch_path=halo");
+  EXPECT_OK(Parse(local));
+  EXPECT_THAT(refusal(local + "?options=-cjit%3Don"),
+              testing::AllOf(HasSubstr("search_path"), Not(HasSubstr("PGOPTIONS"))));
+}
+
+TEST(AddressTest, WhatStandsInFrontOfAUrlIsNamed) {
+  for (const std::string rest : {"://u:secret@localhost/d", "://u:secret@h/d?sslmode=require"}) {
+    for (const auto& [url, cause] : {std::pair("jdbc:postgresql" + rest, "jdbc:"),
+                                     {"\"postgresql" + rest + "\"", "quote"},
+                                     {"'postgres" + rest + "'", "quote"},
+                                     {"DATABASE_URL=postgresql" + rest, "DATABASE_URL="},
+                                     {"export DB=\"postgres" + rest + "\"", "in front"},
+                                     {"psql 'postgresql" + rest + "'", "in front"},
+                                     {"postgresql+psycopg2" + rest, "scheme"},
+                                     {"mysql" + rest, "scheme"}}) {
+      EXPECT_THAT(Parse(url), StatusIs(absl::StatusCode::kInvalidArgument,
+                                       testing::AllOf(HasSubstr(cause), Not(HasSubstr("secret")),
+                                                      Not(HasSubstr("%40")))))
+          << url;
+    }
+  }
+  EXPECT_OK(Parse("host=localhost password='jdbc:postgresql://x'"));
+  EXPECT_THAT(Parse("host=localhost pool=3 password=a://b").status().ToString(), HasSubstr("pool"));
+}
+
 // PGHOST would fill the place, and PGHOSTADDR the other one, after we have judged them.
 TEST(AddressTest, NoPlaceInAListIsLeftToTheEnvironment) {
   for (const char* url : {"host=/tmp, dbname=halo", "host=,/tmp dbname=halo",
@@ -110,18 +154,20 @@ TEST(AddressTest, OfSeveralModesTheLastOneCounts) {
   }
 }
 
-TEST(AddressTest, OptionsMaySetTheSearchPathOnly) {
+TEST(AddressTest, OptionsMaySetTheSearchPathAndTheRoleOnly) {
   const auto parse = [](const std::string& options) {
     return Parse("host=/tmp dbname=halo options='" + options + "'", true).status();
   };
   for (const char* good : {"-csearch_path=halo", "-c search_path=halo", "--search_path=halo",
+                           "-crole=owner", "-c role=owner --search_path=a",
                            "endpoint=ep-1 -c search_path=a,b", R"(-csearch_path="a\\ b")"}) {
     EXPECT_OK(parse(good)) << good;
   }
   for (const char* bad :
        {"-c synchronous_commit=off", "-csynchronous_commit=off", "--synchronous-commit=off",
         "-c search_path=a -c session_replication_role=replica", "-P", "-O", "-", "--",
-        R"(-csearch_path=a -csyn\\chronous_commit=off)", "-c -csearch_path=a"}) {
+        R"(-csearch_path=a -csyn\\chronous_commit=off)", "-c -csearch_path=a", "-crole=a -cjit=on",
+        "-csession_authorization=a"}) {
     EXPECT_THAT(parse(bad), StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("search_path")))
         << bad;
   }
