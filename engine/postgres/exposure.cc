@@ -30,26 +30,37 @@ servers as (
     or r.oid in (select grantee from granted))
 )sql";
 
-// A membership counts only if it lets somebody log in who is no administrator. Providers give their
-// administrators such memberships, and CREATEROLE in place of SUPERUSER.
+// Each row has a role, the command that ends its access, and who can run that.
+//
+// With REPLICATION, a role that can connect reads every change from a logical slot. That attribute
+// or a membership counts only if it lets somebody log in who is no administrator. Providers give
+// their administrators both, and CREATEROLE in place of SUPERUSER.
 constexpr char kOtherRolesSql[] =
     R"sql(select coalesce(pg_catalog.quote_ident(r.rolname), 'public'),
-  'all on ' || pg_catalog.string_agg(distinct g.full_name, ', ' order by g.full_name),
-  case when pg_catalog.bool_or(g.is_grantable) then ' cascade' else '' end,
+  'revoke all on ' || pg_catalog.string_agg(distinct g.full_name, ', ' order by g.full_name)
+    || ' from ' || coalesce(pg_catalog.quote_ident(r.rolname), 'public')
+    || case when pg_catalog.bool_or(g.is_grantable) then ' cascade' else '' end,
   'the owner of the tables'
 from grants g left join pg_catalog.pg_roles r on r.oid = g.grantee
 where r.rolsuper is not true and g.grantee not in (select oid from servers)
 group by r.rolname
 union
-select m.member::pg_catalog.regrole::text, m.roleid::pg_catalog.regrole::text, '',
-  'an administrator'
-from pg_catalog.pg_auth_members m
-where (m.roleid in (select relowner from tables)
-    or pg_catalog.pg_get_userbyid(m.roleid) in ('pg_read_all_data', 'pg_write_all_data'))
-  and exists (select from pg_catalog.pg_roles l
+select w.role::pg_catalog.regrole::text, pg_catalog.format(w.cure, w.role::pg_catalog.regrole,
+  w.granted::pg_catalog.regrole), 'an administrator'
+from (select member, roleid, 'revoke %2$s from %1$s' from pg_catalog.pg_auth_members
+    where roleid in (select relowner from tables) or pg_catalog.pg_get_userbyid(roleid) in
+      ('pg_read_all_data', 'pg_write_all_data', 'pg_read_server_files', 'pg_write_server_files',
+       'pg_execute_server_program')
+  union all
+  select oid, null, 'alter role %s noreplication' from pg_catalog.pg_roles
+    where rolreplication and pg_catalog.current_setting('wal_level') = 'logical')
+  w(role, granted, cure)
+where exists (select from pg_catalog.pg_roles l
     where l.rolcanlogin and not l.rolsuper and not l.rolcreaterole
       and l.oid not in (select oid from servers union select relowner from tables)
-      and pg_catalog.pg_has_role(l.oid, m.member, 'member'))
+      and pg_catalog.pg_has_role(l.oid, w.role, 'member')
+      and (w.granted is not null
+        or pg_catalog.has_database_privilege(l.oid, pg_catalog.current_database(), 'connect')))
 order by 1, 2)sql";
 
 constexpr char kRowSecuritySql[] = R"sql(select pg_catalog.quote_ident(s.rolname),
@@ -101,10 +112,10 @@ std::vector<Concern> FindOtherRoles(pqxx::transaction_base& work, const std::str
   std::vector<Concern> concerns;
   for (const auto& row : QueryAccess(work, schema, server_role, kOtherRolesSql)) {
     const auto role = row[0].as<std::string>();
-    concerns.push_back({absl::StrFormat("%s can reach Halo's tables, which hold all data unmasked",
-                                        role == "public" ? "every role" : "the role " + role),
-                        absl::StrFormat("unless you mean that, run `revoke %s from %s%s` as %s",
-                                        row[1].c_str(), role, row[2].c_str(), row[3].c_str())});
+    concerns.push_back(
+        {absl::StrFormat("%s can reach Halo's tables, which hold all data unmasked",
+                         role == "public" ? "every role" : "the role " + role),
+         absl::StrFormat("unless you mean that, run `%s` as %s", row[1].c_str(), row[2].c_str())});
   }
   return concerns;
 }

@@ -3,6 +3,7 @@
 #include <absl/strings/str_format.h>
 #include <gmock/gmock.h>
 
+#include "engine/postgres/inspect.h"
 #include "engine/postgres/loader.h"
 #include "engine/postgres/sql_pool.h"
 #include "tests/engine/postgres/fixture.h"
@@ -22,7 +23,7 @@ using testing::IsEmpty;
 class ExposureTest : public testing::Test {
  protected:
   static void SetUpTestSuite() {
-    cluster_ = support::PostgresCluster::Start().value();
+    cluster_ = support::PostgresCluster::Start({.settings = {{"wal_level", "logical"}}}).value();
     ASSERT_OK(support::Sql(cluster_->Url("postgres"),
                            R"(create role owner login; create role app login;
                               create role anon login; create role "o'dd ""one" login)"));
@@ -131,6 +132,8 @@ TEST_F(ExposureTest, EachWayToTheTablesIsNamedWithTheCommandThatEndsIt) {
        {"grant select on halo_kv to public", "grant select (record) on halo_journal to anon",
         R"(grant truncate on halo_journal to "o'dd ""one")", "grant pg_read_all_data to anon",
         "grant pg_write_all_data to anon", "grant owner to anon",
+        "grant pg_read_server_files to anon", "grant pg_execute_server_program to anon",
+        "alter role anon replication", "create role decoder replication role anon",
         ("grant select on halo_kv to anon with grant option;"
          "set role anon; grant select on halo_kv to app")}) {
     Run(grant);
@@ -139,6 +142,22 @@ TEST_F(ExposureTest, EachWayToTheTablesIsNamedWithTheCommandThatEndsIt) {
     Cure(warnings);
     ASSERT_THAT(WarningsOfMigrate(), IsEmpty()) << grant;
   }
+}
+
+TEST_F(ExposureTest, ReplicationCountsOnlyIfTheRoleCanDecodeTheDatabase) {
+  ASSERT_THAT(WarningsOfMigrate("app"), IsEmpty());
+  Run("alter role anon replication");
+  EXPECT_THAT(Inspect(As("owner")).value().other_roles,
+              ElementsAre(testing::Field(&Concern::cure, HasSubstr("anon noreplication"))));
+  Run("revoke connect on database " + support::SqlValue(url_, "select current_database()").value() +
+      " from public");
+  EXPECT_THAT(WarningsOfMigrate(), IsEmpty());
+  Run("alter role anon noreplication");
+
+  const auto physical = support::PostgresCluster::Start().value();
+  ASSERT_OK(support::Sql(physical->Url("postgres"), "create role standby login replication"));
+  ASSERT_OK(Migrate(OptionsFor(physical->Url("postgres"))));
+  EXPECT_THAT(Warnings(), IsEmpty());
 }
 
 TEST_F(ExposureTest, MigrateWarnsOfRowSecurityOnlyIfItAppliesToAServer) {
