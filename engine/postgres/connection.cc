@@ -135,6 +135,7 @@ Connection::Connection(PGconn* raw, const ServerParams& server, std::shared_ptr<
     : pqxx_(Adopt(raw)),
       raw_(raw),
       search_path_(SearchPathOf(server)),
+      role_(RoleOf(server)),
       stats_(std::move(stats)),
       connected_at_(SystemClock().SinceBoot()),
       mark_(kMarkClass << 32 | Signed(SystemRandom().Below(std::uint64_t{1} << 32))) {
@@ -288,6 +289,7 @@ absl::Status Connection::Fail(const Result& result) {
   } else if (on_blocked_) {
     on_blocked_().IgnoreError();
   }
+  was_denied_ = was_denied_ || ReasonOf(status) == Reason::kForbidden;
   const bool drop = MeaningOf(result.sqlstate()).after == AfterError::kDrop ||
                     result.severity() != "ERROR" || PQstatus(raw_) == CONNECTION_BAD;
   if (MeansUnsupported(result.sqlstate())) {

@@ -133,6 +133,13 @@ class Connection {
   int backend_pid() const { return PQbackendPID(raw_); }
   // The search path that its URL names. The session may have another, because a pooler can drop it.
   const std::optional<std::vector<std::string>>& search_path() const { return search_path_; }
+  // The role that its URL's options name, or an empty text. A pooler can drop that too.
+  const std::string& role() const { return role_; }
+  // Whether its URL has named another user or role since it was made. Never blocks.
+  bool HasOldLogin() const { return has_old_login_ && has_old_login_(); }
+  void set_has_old_login(std::function<bool()> has) { has_old_login_ = std::move(has); }
+  // Whether the server has refused one of its statements for lack of a right.
+  bool was_denied() const { return was_denied_; }
   bool pooled() const { return pooled_; }
   void set_pooled(bool pooled) { pooled_ = pooled; }
   // Postgres decides whether an error logs a statement's parameters before it runs the statement,
@@ -174,11 +181,14 @@ class Connection {
   std::unique_ptr<PqxxConnection> pqxx_;
   PGconn* raw_;
   const std::optional<std::vector<std::string>> search_path_;
+  const std::string role_;
   const std::shared_ptr<Stats> stats_;
   const Duration connected_at_;
   const std::int64_t mark_;
   OnBlocked on_blocked_;
   std::shared_ptr<Shutdown> shutdown_;
+  std::function<bool()> has_old_login_;
+  bool was_denied_ = false;
   bool closed_ = false;
   bool has_open_commit_ = false;
   int open_syncs_ = 0;

@@ -62,6 +62,9 @@ void Listener::ListenUntilStopped() {
       failure = Receive(**connection);
       SetListening(false);
     }
+    if (failure.ok()) {
+      continue;
+    }
     if (pause == Duration::zero() && !IsStopping()) {
       Log(Severity::kWarning, "wake-ups fall back to polling", {{"error", MessageOf(failure)}});
     }
@@ -87,12 +90,13 @@ absl::StatusOr<std::unique_ptr<Connection>> Listener::Subscribe() {
   return connection;
 }
 
+// Returns no error if the listener is stopping, or if the connection is to be replaced.
 absl::Status Listener::Receive(Connection& connection) {
   for (;;) {
     ASSIGN_OR_RETURN(
         const std::vector<int> senders,
         connection.WaitForNotifications(Deadline::After(kListenCheckInterval), stop_event_.get()));
-    if (IsStopping()) {
+    if (IsStopping() || connection.HasOldLogin()) {
       return absl::OkStatus();
     }
     if (senders.empty()) {

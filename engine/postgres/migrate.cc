@@ -22,6 +22,7 @@
 #include "engine/postgres/barrier.h"
 #include "engine/postgres/exposure.h"
 #include "engine/postgres/grants.h"
+#include "engine/postgres/owner.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/session.h"
 #include "engine/postgres/sqlstate.h"
@@ -74,8 +75,9 @@ std::string CureOfDenial(pqxx::transaction_base& work, const std::string& schema
   const pqxx::result found = work.exec(absl::StrFormat(kMigratorSql, work.quote(schema)));
   const auto text = [&found](int column) { return found[0][column].as<std::string>(); };
   if (!found[0][2].is_null()) {
-    return absl::StrFormat("; the role %s does not own Halo's tables, so run %s as %s", text(0),
-                           CuresOfProgram().grant, text(2));
+    return absl::StrFormat(
+        "; the role %s does not own Halo's tables, so run %s as %s, or as a member of that role",
+        text(0), CuresOfProgram().grant, text(2));
   }
   return found[0][3].as<bool>()
              ? ""
@@ -88,6 +90,17 @@ std::string CureOfDenial(pqxx::transaction_base& work, const std::string& schema
 bool HasTable(pqxx::transaction_base& work, const std::string& schema, const char* name) {
   const std::string table = work.quote_name(schema) + "." + name;
   return !work.exec("select pg_catalog.to_regclass(" + work.quote(table) + ")")[0][0].is_null();
+}
+
+// It holds until the transaction ends.
+void ActAsOwner(pqxx::transaction_base& work, const std::string& schema,
+                const std::string& grant_to) {
+  const std::optional<std::string> owner = HasTable(work, schema, "halo_schema_migrations")
+                                               ? OwnerOfStore(work, schema)
+                                               : OwnerForNewStore(work, schema, grant_to);
+  if (owner.has_value()) {
+    SetLocal(work, "role", *owner);
+  }
 }
 
 // A repeated run finds a store that the role can use already. Any other store may be somebody
@@ -208,6 +221,9 @@ absl::Status RunAll(Connection& connection, pqxx::transaction_base& work, Run& r
   SetLocal(work, "statement_timeout", "0");
   SetLocal(work, "client_min_messages", "warning");
   SetLocal(work, "lock_timeout", Milliseconds(run.deadline.Remaining()));
+  if (!connection.role().empty()) {
+    SetLocal(work, "role", connection.role());  // A pooler may have dropped it.
+  }
   work.exec(kMigrationLockSql);
   const Duration lock =
       GUARD("postgres.ddl-makes-way", false) ? run.limits.patience : run.limits.lock;
@@ -216,6 +232,9 @@ absl::Status RunAll(Connection& connection, pqxx::transaction_base& work, Run& r
   ASSIGN_OR_RETURN(run.schema, SchemaToUse(connection, work, run.is_new_store));
   if (run.is_new_store) {
     RETURN_IF_ERROR(CheckStoreIsNew(work, run.schema, run.grant_to));
+  }
+  if (connection.role().empty()) {
+    ActAsOwner(work, run.schema, run.grant_to);
   }
   run.cure_of_denial = CureOfDenial(work, run.schema);
   SetLocal(work, "search_path", work.quote_name(run.schema) + ", pg_temp");

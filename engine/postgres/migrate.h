@@ -31,6 +31,7 @@ struct MigrationLimits {
 // the synchronous standbys have that.
 //
 // Tables are made in the first schema of the search path, unless a later one has them already.
+// They belong to the role that the URL's options name, or else to the one that owner.h chooses.
 // Default privileges do not apply to the tables and routines that it makes. A role in `grant_to`
 // gets what a serving process needs: to read and append, no DDL. The roles of earlier runs get that
 // on what is new. It logs a warning for each other role that can reach the tables. Blocks.

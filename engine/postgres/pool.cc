@@ -17,6 +17,8 @@ std::size_t Index(Lane lane) {
 
 constexpr Duration kReplacementTimeout = std::chrono::seconds(2);
 constexpr Duration kReplacementPause = std::chrono::seconds(10);
+// If the role really lacks a right, new connections are denied it too.
+constexpr Duration kLifetimeIfDenied = std::chrono::seconds(1);
 
 // These lanes borrow neither a place nor a connection.
 bool HasItsOwn(Lane lane) {
@@ -52,8 +54,10 @@ Pool::Lease::~Lease() {
   }
 }
 
-Pool::Pool(const Options& options, Connector connector, std::shared_ptr<const Shutdown> shutdown)
+Pool::Pool(const Options& options, Connector connector, std::function<void()> refresh_urls,
+           std::shared_ptr<const Shutdown> shutdown)
     : connector_(std::move(connector)),
+      refresh_urls_(std::move(refresh_urls)),
       shutdown_(std::move(shutdown)),
       stats_(options.stats),
       max_idle_(static_cast<std::size_t>(options.max_idle_conns)),
@@ -184,7 +188,9 @@ absl::Status Pool::Connect(Lease& lease, Deadline deadline) {
 bool Pool::IsDue(const Lease& lease) const {
   const Duration made = lease->connected_at();
   const Duration spread = max_lifetime_ / 10 / 1009 * (made.count() % 1009);
-  const bool is_old = SystemClock().SinceBoot() - made > max_lifetime_ - spread ||
+  const Duration age = SystemClock().SinceBoot() - made;
+  const bool is_old = age > max_lifetime_ - spread || lease->HasOldLogin() ||
+                      (lease->was_denied() && age > kLifetimeIfDenied) ||
                       (lease.place_ == Lane::kCommit && made < flight_broke_at_);
   return is_old && next_replacement_.HasPassed();
 }
@@ -231,6 +237,7 @@ void Pool::PrepareCommits(Deadline deadline) {
 
 absl::StatusOr<Pool::Lease> Pool::Acquire(Lane lane, Deadline deadline) {
   RETURN_IF_ERROR(shutdown_->Check());
+  refresh_urls_();
   Lane place = lane;
   {
     MutexLock lock(mutex_);

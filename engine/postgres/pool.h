@@ -8,6 +8,9 @@
 // Other clients may take every free connection of the database. So the connection of a reserved
 // place stays open and is not lent, and an old one is closed only once its successor is open.
 //
+// A connection is replaced in the same way when the URL names another role, or when it was denied a
+// right. A session outlives its role, and keeps none of that role's rights.
+//
 // A commit that waits for a synchronous standby does not notice that its client has left. A
 // connection that is closed during a commit therefore keeps its place, as an abandoned commit,
 // until the watchdog (watchdog.h) sees that the transaction has ended.
@@ -65,9 +68,11 @@ class Pool {
     std::unique_ptr<Connection> connection_;
   };
 
+  // Acquire calls `refresh_urls` first, so that it finds the connections with an old login.
   // REQUIRES: options.max_conns >= 5 and options.stats.
-  Pool(const Options& options, Connector connector,
-       std::shared_ptr<const Shutdown> shutdown = std::make_shared<Shutdown>());
+  Pool(
+      const Options& options, Connector connector, std::function<void()> refresh_urls = [] {},
+      std::shared_ptr<const Shutdown> shutdown = std::make_shared<Shutdown>());
   ~Pool();
 
   // A connection that was sound a moment ago. A place of another lane is never taken; when the
@@ -123,6 +128,7 @@ class Pool {
   void MoveStale(Duration now, IdleOnes& closing) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const Connector connector_;
+  const std::function<void()> refresh_urls_;
   const std::shared_ptr<const Shutdown> shutdown_;
   const std::shared_ptr<Stats> stats_;
   const std::size_t max_idle_;

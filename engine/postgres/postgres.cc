@@ -63,6 +63,10 @@ class PostgresEngine final : public Engine {
             [this](Lane lane, Deadline deadline) {
               return Connect(lane == Lane::kLease ? direct_ : connector_, deadline);
             },
+            [this] {
+              connector_.RefreshUrl();
+              direct_.RefreshUrl();
+            },
             shutdown_),
         notifier_(options.wake_ups ? std::make_unique<Notifier>([this] { return Notify(); })
                                    : nullptr),

@@ -112,7 +112,8 @@ struct Options {
   // Optional.
   std::shared_ptr<Stats> stats;
   // Optional. They replace `url` and `direct_url` before each connect and after a failed one, so
-  // that rotated credentials need no restart.
+  // that rotated credentials need no restart. They are also called up to once a second, and if the
+  // URL then names another role, the open connections are replaced.
   UrlReader read_url = {};
   UrlReader read_direct_url = {};
   // Whether this engine notifies others of its commits and can be woken by theirs.

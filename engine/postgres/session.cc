@@ -92,6 +92,8 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::ConnectBare(
   const ServerFacts& facts = picked.facts;
   connection->set_pooled(IsPooled(*connection, facts, pooler_));
   connection->set_hides_calls(connection->pooled() && facts.logs_failed_parameters);
+  connection->set_has_old_login(
+      [url = url_, login = UrlSource::LoginOf(picked.address)] { return url->login() != login; });
   connection->set_must_be_synchronous(require_synchronous_);
   const ShownFacts shown = Show(facts);
   if (stats_->facts() != shown) {

@@ -51,6 +51,10 @@ class Connector {
   absl::StatusOr<std::unique_ptr<Connection>> ConnectPatiently(
       const Options& options, const std::function<absl::Status(Connection&)>& first_use = {}) const;
 
+  // Reads the URL again, at most once a second. If it names another user or role, the connections
+  // that were made before have an old login from then on.
+  void RefreshUrl() const { url_->Refresh(); }
+
  private:
   absl::StatusOr<PickedServer> ConnectToAny(Deadline deadline,
                                             const ServerPicker::Admit& admit) const;

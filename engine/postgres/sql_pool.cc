@@ -48,9 +48,13 @@ class PostgresSqlResult final : public SqlResult {
 class PostgresSqlPool final : public SqlPool {
  public:
   PostgresSqlPool(const Options& options, const Connector& connector, const std::string& schema)
-      : statements_(schema), pool_(options, [this, connector](Lane, Deadline deadline) {
-          return connector.Connect(statements_, deadline);
-        }) {}
+      : statements_(schema),
+        pool_(
+            options,
+            [this, connector](Lane, Deadline deadline) {
+              return connector.Connect(statements_, deadline);
+            },
+            [connector] { connector.RefreshUrl(); }) {}
 
   ResultOr Read(const SqlQuery& query, Deadline deadline) override {
     return ReadInLane(Lane::kShared, query, deadline);

@@ -46,6 +46,18 @@ const Statement& kEndSessionSql =
                    .sql = "select pg_catalog.pg_terminate_backend(t.pid) from " + kMarkedSql +
                           " where t.name = $1::text and t.is_stalled",
                    .is_optional = true};
+const Statement& kBeLoginSql =
+    *new Statement{"", "select pg_catalog.set_config('role', 'none', true)"};
+
+// A session belongs to its login. A role that the URL chooses may neither see nor end it.
+RunOutcome RunAsLogin(Connection& connection, Step step, Deadline deadline) {
+  std::vector<Step> steps;
+  if (!connection.role().empty()) {
+    steps.push_back({kBeLoginSql, {}});
+  }
+  steps.push_back(std::move(step));
+  return connection.Run(steps, deadline);
+}
 
 }  // namespace
 
@@ -98,9 +110,9 @@ absl::Status Watchdog::Look() {
   ASSIGN_OR_RETURN(const Pool::Lease lease,
                    pool_.Acquire(Lane::kReady, Deadline::After(kConnectAttempt)));
   const Deadline deadline = Deadline::After(kLookTimeout);
-  const RunOutcome listed = lease->Run({{kListMarkedSql, {}}}, deadline);
+  const RunOutcome listed = RunAsLogin(*lease, {kListMarkedSql, {}}, deadline);
   RETURN_IF_ERROR(listed.status);
-  const Result& rows = listed.results[0];
+  const Result& rows = listed.results.back();
   const Duration now = SystemClock().SinceBoot();
   const std::map<std::string, Duration> before = std::exchange(stalled_, {});
   std::set<std::int64_t> ended(abandoned.begin(), abandoned.end());
@@ -144,7 +156,7 @@ void Watchdog::Survey(Connection& connection, Deadline deadline) {
 absl::Status Watchdog::EndSession(Connection& connection, const std::string& transaction,
                                   Deadline deadline) {
   const RunOutcome outcome =
-      connection.Run({{kEndSessionSql, Params().Text(transaction)}}, deadline);
+      RunAsLogin(connection, {kEndSessionSql, Params().Text(transaction)}, deadline);
   if (absl::IsUnimplemented(outcome.status)) {
     if (!std::exchange(has_warned_, true)) {
       Log(Severity::kWarning, "cannot end a stalled database session",
@@ -152,7 +164,7 @@ absl::Status Watchdog::EndSession(Connection& connection, const std::string& tra
     }
     return absl::OkStatus();
   }
-  if (outcome.status.ok() && outcome.results[0].rows() > 0) {
+  if (outcome.status.ok() && outcome.results.back().rows() > 0) {
     Log(Severity::kWarning, "stalled database session ended", {{"transaction", transaction}});
   }
   return outcome.status;
