@@ -1,8 +1,10 @@
 """The chart in a real API server: installations, upgrades in place, and a roll under load."""
 
+import base64
 import json
 import sys
 import threading
+import time
 import unittest
 
 from builds import ROOT, released_programs
@@ -13,6 +15,7 @@ from kube_load import Load, kill_experiment, make_cluster
 from kube_machine import ApiServer, Machine, api_server_programs, wait_for
 from kube_pod import Pod
 
+OPEN = {"compat": "hyperfleet", "config": {"server": {"jwt": {"enabled": False}}}}
 # A node goes on sending new connections to a pod for this long after its deletion.
 ENDPOINT_LAG_SECONDS = 2
 
@@ -61,7 +64,7 @@ class ChartClusterTest(ClusterCase):
 
     def test_notes_say_what_has_no_effect(self):
         notes = self.apply(4, "notes", OWN_VALUES / "hyperfleet-tls.yaml", {"otel": {"enabled": 1}})
-        for text in ("WARNING: whoever reaches the Service", "proxy, otel and kong render nothing",
+        for text in ("whoever reaches the Service", "proxy, otel and kong render nothing",
                      "config.adapters, config.database.password", "200 instead of 500"):
             self.assertIn(text, notes)
 
@@ -78,13 +81,60 @@ class ChartClusterTest(ClusterCase):
                           {"metadata": {"annotations": {"helm.sh/resource-policy": "keep"}}})
             self.apply(version, namespace)
 
+    def test_only_an_installation_or_a_move_creates_a_store(self):
+        def deadlines(version, namespace, values):
+            self.apply(version, namespace, values)
+            server = self.get(version, namespace, "manifest")["Deployment/halo-hyperfleet-api"]
+            return server, [int(one["args"][0]) for one in pod_spec(server)["initContainers"]
+                            if "--new-store" in json.dumps(one)]
+
+        for version in HELM_VERSIONS:
+            namespace, before = f"new-{version}", int(time.time())
+            server, [deadline] = deadlines(version, namespace, OPEN)
+            self.assertIn(deadline - 3600, range(before, int(time.time()) + 1))
+            self.assertEqual(deadlines(version, namespace, OPEN)[1], [])
+            self.api.call("DELETE", self.api.path(server))
+            self.assertEqual(deadlines(version, namespace, OPEN)[1], [])
+            pinned = OPEN | {"halo": {"expectStore": "0" * 36}}
+            self.assertEqual(deadlines(version, f"pinned-{version}", pinned)[1], [])
+        server, _ = deadlines(3, "new-3", OPEN)
+        self.api.call("PATCH", self.api.path(server),
+                      {"metadata": {"labels": {"helm.sh/chart": "hyperfleet-api-1.2.0"}}})
+        self.assertEqual(len(deadlines(3, "new-3", OPEN)[1]), 1)
+
+    def test_only_an_installations_job_creates_a_store(self):
+        for creates in (True, False):
+            self.apply(4, "job", OWN_VALUES / "halos-on-postgres.yaml")
+            self.assertEqual("--new-store" in json.dumps(self.get(4, "job", "hooks")), creates)
+
+    def test_each_postgres_gets_a_password_of_its_own_and_keeps_it(self):
+        def password(version):
+            self.apply(version, f"password-{version}", OPEN)
+            objects = self.get(version, f"password-{version}", "manifest")
+            secret = objects["Secret/halo-hyperfleet-api-db-secrets"]
+            return base64.b64decode(secret["data"]["db.password"])
+
+        first = [password(version) for version in HELM_VERSIONS]
+        self.assertEqual([password(version) for version in HELM_VERSIONS], first)
+        self.assertNotEqual(*first)
+
+    def test_upgrade_does_not_empty_a_postgres_without_a_volume_unasked(self):
+        def with_volume(has):
+            return OPEN | {"database": {"postgresql": {"persistence": {"enabled": has}}}}
+
+        self.apply(4, "volume", with_volume(False))
+        with self.assertRaisesRegex(Refused, "would lose its data"):
+            self.apply(4, "volume", OPEN)
+        for values in (with_volume(False), with_volume(True), OPEN):
+            self.apply(4, "volume", values)
+
     def test_upgrade_from_halos_imports_its_volume(self):
         def first_container():
             return pod_spec(self.api.stored(server))["initContainers"][0]["name"]
 
         self.apply(3, "import")
         server = self.get(3, "import", "manifest")["Deployment/halo-halos-server"]
-        self.assertEqual(first_container(), "git-sync-init")
+        self.assertEqual(first_container(), "new-store")
         self.api.call("PATCH", self.api.path(server),
                       {"metadata": {"labels": {"helm.sh/chart": "halos-0.1.0"}}})
         # The import may have failed, so a second upgrade must not drop it.

@@ -7,8 +7,9 @@ from unittest import mock
 import yaml
 
 from builds import ROOT
-from chart_secrets import OPERATOR, Namespace
-from chart_tools import OWN_VALUES, own_values, programs, published_values, render
+from chart_secrets import OPERATOR, PASSWORD, Namespace
+from chart_tools import INSTALLING, OWN_VALUES, own_values, programs, published_values, render
+from kube_load import Load, make_cluster
 from kube_machine import Machine, wait_for
 from kube_pod import Pod
 
@@ -25,7 +26,7 @@ class ChartPodsTest(unittest.TestCase):
 
     def start(self, *values, prepare=lambda around: None):
         """Runs the job and one pod of each Deployment of ours. Returns them by container."""
-        objects = render(*values)
+        objects = render(*values, flags=INSTALLING)
         around = self.namespace.empty_database(objects)
         prepare(around)
         pods = {}
@@ -47,7 +48,7 @@ class ChartPodsTest(unittest.TestCase):
         pods = self.start(file, *more)
         self.assertTrue(pods)
         if server := pods.get("halo-server"):
-            self.assertEqual(server.get("http", CLUSTERS)[0], 404)
+            self.assertIn(server.get("http", CLUSTERS)[0], (401, 404))
         for pod in pods.values():
             if any(port["name"] == "metrics" for port in pod.main["ports"]):
                 self.assertEqual(pod.get("metrics", "/metrics")[0], 200)
@@ -118,11 +119,41 @@ class ChartPodsTest(unittest.TestCase):
                 self.fail(server.log())
             self.doCleanups()
 
+    def test_no_request_fails_while_the_pooler_gets_another_user(self):
+        server = self.start(OWN_VALUES / "hyperfleet-pooler.yaml")["hyperfleet-api"]
+        postgres = self.namespace.postgres
+        postgres.add_role("successor", PASSWORD)
+        postgres.sql("GRANT owner TO successor")
+        load = Load([server], make_cluster, 1)
+        self.addCleanup(load.stop)
+
+        def serve():
+            rounds = load.rounds
+            wait_for("requests", lambda: load.failures or load.rounds > rounds + 20)
+
+        serve()
+        # The kubelet replaces a file at once.
+        (server.volumes["halo-database"] / "next").write_text("successor")
+        (server.volumes["halo-database"] / "next").rename(server.volumes["halo-database"] / "user")
+        wait_for("the new user", lambda: load.failures or postgres.sql(
+            "SELECT pid FROM pg_stat_activity WHERE usename = 'successor'"))
+        serve()
+        load.stop()
+        self.assertEqual(load.failures[:5], [])
+
+    def test_a_pod_after_the_installation_refuses_an_empty_database(self):
+        objects = render(OWN_VALUES / "hyperfleet-pooler.yaml")
+        pod = Pod(self.machine, objects["Deployment/halo-hyperfleet-api"],
+                  self.namespace.empty_database(objects))
+        self.addCleanup(pod.close)
+        self.assertRaisesRegex(AssertionError, "--new-store", pod.start)
+
     def test_the_manuals_authority_vouches_for_the_database(self):
         manual = (ROOT / "docs/operate/kubernetes.md").read_text()
         section = manual.split("## The database's certificate")[1]
         values = yaml.safe_load(section.split("```yaml")[1].split("```")[0])
-        server = self.start(values | {"compat": "hyperfleet"})["hyperfleet-api"]
+        server = self.start(values | {"compat": "hyperfleet",
+                                      "server": {"jwt": {"enabled": False}}})["hyperfleet-api"]
         self.assertEqual(server.get("http", CLUSTERS)[0], 200)
 
     def test_odd_text_reaches_the_programs_unchanged(self):

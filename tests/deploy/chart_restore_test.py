@@ -1,4 +1,4 @@
-"""The manual's restores keep later denials with the chart's defaults, which have no cache."""
+"""The manual's restores keep later denials, although a pod's cache ends with the pod."""
 
 import base64
 import json
@@ -12,7 +12,8 @@ import unittest
 
 from builds import ROOT
 from chart_secrets import ADMIN_TOKEN, OPERATOR, Namespace
-from chart_tools import CHART, Refused, helm_program, parse, programs, render, tool, yaml
+from chart_tools import (CHART, INSTALLING, Refused, helm_program, parse, programs, render, tool,
+                         yaml)
 from kube_machine import ApiServer, Machine, api_server_programs, wait_for
 from kube_pod import Pod
 
@@ -41,7 +42,7 @@ class ChartRestoreTest(unittest.TestCase):
         """Leaves two pinned pods, and a dump that lacks a kill."""
         self.folder = pathlib.Path(tempfile.mkdtemp(dir=self.machine.folder))
         (self.folder / "deploy").symlink_to(ROOT / "deploy")
-        objects = render(VALUES)
+        objects = render(VALUES, flags=INSTALLING)
         self.around = self.namespace.empty_database(objects)
         [self.job] = (one for one in objects.values() if one["kind"] == "Job")
         Pod(self.machine, self.job, self.around).complete()
@@ -144,6 +145,17 @@ class ChartRestoreTest(unittest.TestCase):
         os.chown(file, 0, self.pods[0].spec["securityContext"]["fsGroup"])
         file.chmod(0o640)
         self.check_recovers(from_claim, end)
+
+    def test_without_a_saved_state_new_pods_wait_for_the_confirmation(self):
+        self.restore_without_pods()
+        start, confirm = blocks("Without a saved state", MANUAL)
+        self.shell(start)
+        pod = self.start_pod()
+        wait_for("the hold", lambda: "halo recover confirm" in pod.log())
+        self.assertEqual((pod.passes("liveness"), pod.passes("readiness")), (True, False))
+        self.shell("halo kill harmful --kind experiment --reason errors\n" + confirm, pod)
+        pod.wait_until_ready()
+        self.assert_killed(pod)
 
     def test_a_new_pod_refuses_an_empty_database_until_it_is_accepted(self):
         self.shell('dropdb --force halo; createdb --owner "$role" halo')

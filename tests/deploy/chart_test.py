@@ -8,14 +8,16 @@ import unittest
 import yaml
 
 from builds import ROOT, SCRATCH, run
-from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, PUBLISHED, Refused, helm, helm_program,
-                         own_values, pod_spec, published_values, render)
+from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, PUBLISHED, Refused, choices_for, helm,
+                         helm_program, own_values, pod_spec, published_values, render)
 
 DATABASE = ("server.database.existingSecret=db,server.persistence.enabled=false,"
             "networkPolicy.enabled=false")
 MEMORY = "server.persistence.enabled=false"
 CONTROLLER = "server.controller.enabled=true,server.controller.clickhouse.url=http://localhost"
 HYPERFLEET = "image.repository=old/api"
+OPEN = "config.server.jwt.enabled=false"
+SHADOW = "shadow.enabled=true,shadow.pairKey.existingSecret=pairs"
 # Values in the form of --set, and a part of the message.
 REFUSALS = [
     ("server.replicas=2", "server.replicas above 1"),
@@ -53,19 +55,16 @@ REFUSALS = [
     (f"{DATABASE},extraEnv[0].name=HYPERFLEET_DATABASE_HOST", "DATABASE_HOST in extraEnv"),
     (f"{DATABASE},server.database.leaseTTL=2s", "at least 3s"),
     (f"{DATABASE},halo.pooler.enabled=true", "halo.pooler needs the Secret"),
-    ("halo.cache.enabled=true", "halo.cache needs a database"),
+    ("halo.directDatabase.existingSecret=db", "halo.directDatabase needs a database"),
     (f"{HYPERFLEET},validationSchema.enabled=true", "validationSchema.content is required"),
     (f"{HYPERFLEET},config.server.port=9000", "config.server.port and ports.api differ"),
     (f"{HYPERFLEET},config.server.jwt.enable=true", "config.server.jwt.enable is unknown"),
-    (f"{HYPERFLEET},server.ingress.enabled=true", "would serve resources without tokens"),
-    (f"{HYPERFLEET},policy.gitSync.repo=git://x", "would serve resources without tokens"),
-    ("compat=halos,config.entities[0].kind=A,config.entities[0].plural=as",
-     "would serve resources without tokens"),
     (f"{HYPERFLEET},config.database.ssl.mode=on", "verify-full"),
 ]
 SINK = "server.audit.export.sinks[0]"
 ISSUER = ("compat=halos,config.server.jwt.enabled=true,"
-          "config.server.jwt.configs[0].issuer_url=https://sso,config.server.jwt.configs[0]")
+          "config.server.jwt.configs[0].issuer_url=https://sso,"
+          "config.server.jwt.configs[0].audience=halo,config.server.jwt.configs[0]")
 # Values that configure a call, the key that names it, and its port.
 CALLS = [
     ("policy.gitSync.repo=https://git.example.com/p.git", "policy.gitSync.repo", 443),
@@ -123,12 +122,16 @@ class ChartTest(unittest.TestCase):
             self.assertEqual(render(file, version=3), render(file, version=4), file.name)
 
     def test_published_files_give_what_their_charts_gave(self):
-        files = published_values()
+        choosing = SCRATCH / "choosing-helm"
+        choosing.write_text('#!/bin/sh\nexec "$HELM" "$@" --set="$CHOICES"\n')
+        choosing.chmod(0o755)
         for version in HELM_VERSIONS:
-            # Helm 3 warns if its folder of settings is /dev/null, and check.py reads that.
-            said = run("env", f"XDG_CONFIG_HOME={SCRATCH}", sys.executable, PUBLISHED / "check.py",
-                       CHART, "--helm", helm_program(version))
-            self.assertEqual(said, f"{len(files)} passed, 0 failed\n")
+            for file in published_values():
+                # Helm 3 warns if its folder of settings is /dev/null, and check.py reads that.
+                said = run("env", f"XDG_CONFIG_HOME={SCRATCH}", f"HELM={helm_program(version)}",
+                           f"CHOICES={choices_for(file)}", sys.executable, PUBLISHED / "check.py",
+                           CHART, "--helm", choosing, "--only", file.relative_to(PUBLISHED))
+                self.assertEqual(said, "1 passed, 0 failed\n")
 
     def test_refusals_name_the_keys(self):
         for version in HELM_VERSIONS:
@@ -169,8 +172,8 @@ class ChartTest(unittest.TestCase):
 
     def test_shadow_needs_its_own_way_out(self):
         with self.assertRaisesRegex(Refused, "its models: add a rule to networkPolicy.egress.sh"):
-            with_set("halo.checkEgress=true,shadow.enabled=true")
-        synced = ("--set=server.enabled=false,shadow.enabled=true,shadow.policy.source=gitSync,"
+            with_set(f"halo.checkEgress=true,{SHADOW}")
+        synced = (f"--set=server.enabled=false,{SHADOW},shadow.policy.source=gitSync,"
                   "halo.checkEgress=true,policy.gitSync.repo=git@git.example.com:p.git",)
         with self.assertRaisesRegex(Refused, r"port 22\): add a rule to networkPolicy.egress.sh"):
             render(allowing("shadow", port=443), flags=synced)
@@ -191,6 +194,7 @@ class ChartTest(unittest.TestCase):
         # The published chart's defaults, where they are present, change nothing of this.
         values = (*PUBLISHED.glob("hyperfleet/values.yaml"),
                   {"image": {"registry": "example.com", "repository": "api", "tag": "1"},
+                   "config": {"server": {"jwt": {"enabled": False}}},
                    "nativeSidecars": [{"name": "proxy", "image": "p", "restartPolicy": "Always"}],
                    "sidecars": [{"name": "logs", "image": "l"}]})
         objects = render(*values)
@@ -210,6 +214,9 @@ class ChartTest(unittest.TestCase):
                                   ("replicaCount=1,shadow.queue=1", "halo-halos-server"),
                                   (f"{HYPERFLEET},server.replicas=2", "hyperfleet-api"),
                                   (f"{HYPERFLEET},compat=halos", "halo-halos-server")]:
+            if service == "hyperfleet-api":
+                self.assertRaisesRegex(Refused, "compat: hyperfleet", with_set, settings)
+                settings += f",{OPEN}"
             self.assertIn(f"Service/{service}", with_set(settings), settings)
 
     def test_either_name_of_a_setting_counts(self):
@@ -228,7 +235,7 @@ class ChartTest(unittest.TestCase):
 
     def test_a_mirror_has_every_image_and_the_old_keys_name_none(self):
         objects = with_set("global.imageRegistry=mirror.example,halo.image.tag=7,"
-                           "server.image.repository=old,shadow.enabled=true,halo.checkEgress=false")
+                           f"server.image.repository=old,{SHADOW},halo.checkEgress=false")
         pods = [pod_spec(one) for one in objects.values() if one["kind"] == "Deployment"]
         self.assertEqual({one["image"] for pod in pods for one in pod["containers"]},
                          {"mirror.example/halo:7", "mirror.example/git-sync/git-sync:v4.4.0"})

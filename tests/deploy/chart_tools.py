@@ -17,6 +17,8 @@ OWN_VALUES = pathlib.Path(__file__).resolve().with_name("chart_values")
 # The values files of the two published charts, with what those made of them. It is optional.
 PUBLISHED = ROOT.parent / "shared/data/charts"
 HELM_VERSIONS = (3, 4)
+# Without a cluster, Helm needs this to render an installation.
+INSTALLING = ("--set=halo.newStore=true",)
 # PyYAML comes without types, which a plain import would need.
 yaml = importlib.import_module("yaml")
 
@@ -37,6 +39,26 @@ def published_values() -> list[pathlib.Path]:
     files = sorted(PUBLISHED.glob("*/*.yaml"))
     assert files
     return files
+
+
+def choices_for(file: pathlib.Path) -> str:
+    """What the user of a published file has to add to it, in the form of --set."""
+    values = yaml.safe_load(file.read_text())
+    choices = []
+    if file.parent.name == "hyperfleet":
+        owner = "server" if "jwt" in values.get("server", {}) else "config.server"
+        has_issuer = "issuer_url" in json.dumps(values)
+        choices.append(f"{owner}.jwt.configs[0].audience=halo" if has_issuer
+                       else "config.server.jwt.enabled=false")
+        if values.get("database", {}).get("external", {}).get("enabled"):
+            choices.append("config.database.ssl.mode=require")
+    clickhouse = values.get("server", {}).get("controller", {}).get("clickhouse", {})
+    if clickhouse.get("existingSecret"):
+        url = clickhouse["url"].replace("http:", "https:")
+        choices.append(f"server.controller.clickhouse.url={url}")
+    if values.get("shadow", {}).get("enabled") and "pairKey" not in values["shadow"]:
+        choices.append("shadow.pairKey.existingSecret=pairs")
+    return ",".join(choices)
 
 
 def own_values() -> list[pathlib.Path]:
@@ -69,11 +91,13 @@ def programs() -> pathlib.Path:
 
 def helm(version: int, *arguments: str | pathlib.Path, values: tuple[Values, ...] = (),
          kubeconfig: str = os.devnull) -> str:
-    """Helm's output. At most one of `values` is not a file."""
+    """Helm's output. At most one of `values` is not a file. A published file gets its choices."""
     command, text = [helm_program(version), *arguments], ""
     for one in values:
         command += ["--values", "-" if isinstance(one, dict) else one]
         text += json.dumps(one) if isinstance(one, dict) else ""
+        if isinstance(one, pathlib.Path) and one.is_relative_to(PUBLISHED):
+            command.append(f"--set={choices_for(one)}")
     done = subprocess.run(command, input=text, capture_output=True, text=True, check=False,
                           env={"HOME": str(CACHE / "tools"), "KUBECONFIG": kubeconfig})
     if done.returncode != 0:

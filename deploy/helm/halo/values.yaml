@@ -47,8 +47,13 @@ halo:
   # The role that migrations grant a server's rights to.
   grantTo: ""
 
-  # With a database, snapshots let a restarted container notice lost writes, and start sooner.
-  cache: {enabled: false, sizeLimit: ""}
+  # With a database, each pod keeps snapshots in an emptyDir. They let a restarted container notice
+  # lost writes, and start sooner.
+  cache: {sizeLimit: ""}
+
+  # Whether the chart may create a store in an empty database or volume. With auto, only an
+  # installation does. Tools that render without a cluster need true, until the pods are ready.
+  newStore: auto
 
   # Ids as `halo store id` prints them. With the first, a new pod refuses every other store, an empty
   # one too. The second lets pods leave the store that they knew; none means a store without an id.

@@ -17,7 +17,7 @@ server:
   proposals: {enabled: true}
   controller:
     enabled: true
-    clickhouse: {url: "http://clickhouse.evidence.svc:8123", existingSecret: evidence}
+    clickhouse: {url: "https://clickhouse.evidence.svc:8123", existingSecret: evidence}
     notify:
       slack: {existingSecret: halos-slack}
       webhook: {existingSecret: halos-webhook}

@@ -18,6 +18,7 @@ server:
   args: [-interval=2m]
 shadow:
   enabled: true
+  pairKey: {existingSecret: pairs}
   budgetUSD: 2500000
   retention: 0
   priceIn: 0.25

@@ -1,7 +1,7 @@
 # Replicas with a serving role that has no DDL rights, and every Secret of Halo's own.
 halo:
   grantTo: app
-  cache: {enabled: true, sizeLimit: 1Gi}
+  cache: {sizeLimit: 1Gi}
   adminTokens: {existingSecret: operators}
   scimTokens: {existingSecret: scim}
   auditSigningKey: {existingSecret: audit-key}

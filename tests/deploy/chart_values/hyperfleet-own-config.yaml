@@ -1,5 +1,5 @@
 # The user's ConfigMap, and a database that only the user's variables name.
-config: {existingConfigMap: settings}
+config: {existingConfigMap: settings, database: {ssl: {mode: disable}}}
 database:
   postgresql: {enabled: false}
 lifecycle: null

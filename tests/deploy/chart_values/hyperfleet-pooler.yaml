@@ -4,6 +4,7 @@ database:
   postgresql: {enabled: false}
   external: {enabled: true, secretName: database}
 config:
+  server: {jwt: {enabled: false}}
   database:
     ssl: {mode: verify-full, root_cert_file: /etc/database/tls.crt}
 extraVolumes:

@@ -1,5 +1,8 @@
 # The user's PgBouncer as a regular sidecar, a migration job, and everything that watches the server.
 image: {repository: old/api}
+config:
+  server: {jwt: {enabled: false}}
+  database: {ssl: {mode: disable}}
 database:
   postgresql: {enabled: false}
   external: {enabled: true, secretName: database}

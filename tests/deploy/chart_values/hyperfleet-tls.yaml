@@ -2,10 +2,11 @@
 nameOverride: fleet
 ports: {api: 8443, health: 8444}
 database:
-  postgresql: {password: "0123: \"$(PATH)\" #'", persistence: {enabled: true}}
+  postgresql: {password: "0123: \"$(PATH)\" #'"}
 config:
   adapters: {required: [dns]}
   server:
+    jwt: {enabled: false}
     tls: {enabled: true, cert_file: /etc/tls/tls.crt, key_file: /etc/tls/tls.key}
   health: {tls: {enabled: true}}
   database: {password: unused, pool: {max_connections: 500}}

@@ -3,6 +3,7 @@ database:
   postgresql: {enabled: false}
   external: {enabled: true, secretName: database}
 config:
+  database: {ssl: {mode: require}}
   server:
     jwt:
       enabled: true

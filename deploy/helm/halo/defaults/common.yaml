@@ -24,7 +24,6 @@ terminationGracePeriodSeconds: 45
 
 config:
   existingConfigMap: ""
-  server: {jwt: {enabled: false}}
   entities: []
 ports: {}
 validationSchema: {enabled: false, existingConfigMap: "", content: ""}
@@ -37,8 +36,9 @@ database:
     port: 5432
     database: hyperfleet
     user: hyperfleet
-    password: hyperfleet-dev-password
-    persistence: {enabled: false, size: 1Gi, storageClass: ""}
+    # If it is empty, the chart makes one up.
+    password: ""
+    persistence: {enabled: true, size: 1Gi, storageClass: ""}
     resources:
       requests: {cpu: 100m, memory: 128Mi}
       limits: {cpu: 500m, memory: 512Mi}

@@ -12,7 +12,8 @@ server:
     enabled: 1
     configs:
       - {issuer_url: 1, jwk_cert_url: 1, jwk_cert_file: 1, jwk_cert_ca_file: 1, jwk_cert_token_file: 1,
-         header: 1, audience: 1, identity_claim: 1, identity_claim_pattern: 1, identity_header: 1}
+         header: 1, audience: 1, any_audience: 1, identity_claim: 1, identity_claim_pattern: 1,
+         identity_header: 1}
   tenant:
     enabled: 1
     claims_enabled: 1

@@ -21,7 +21,8 @@ halo:
       requests: {cpu: 20m, memory: 16Mi}
       limits: {memory: 128Mi}
   grantTo: ""
-  cache: {enabled: false, sizeLimit: ""}
+  cache: {sizeLimit: ""}
+  newStore: auto
   expectStore: ""
   acceptStore: ""
   recoverFrom: {existingSecret: "", existingClaim: "", key: state}

@@ -18,11 +18,19 @@ login() {
 
 # PgBouncer will take this process's id. The braces keep Kubernetes from reading an escaped dollar.
 pooler=${$}
-login >users
-# The Secret may be rotated.
+current=$(login)
+previous=
+printf '%s\n' "$current" >users
+# The Secret may be rotated, also between the reading of its two files. A replaced user stays in the
+# list, because the server's open connections still use it.
 while sleep 1 && kill -0 "$pooler" 2>/dev/null; do
-  if [ "$(login)" != "$(sed '' users)" ]; then
-    login >users
+  next=$(login)
+  if [ "$next" != "$current" ] && [ "$next" = "$(login)" ]; then
+    if [ "${next%%'" "'*}" != "${current%%'" "'*}" ]; then
+      previous=$current
+    fi
+    current=$next
+    printf '%s\n' "$previous" "$current" >users
     kill -HUP "$pooler"
   fi
 done &

@@ -55,7 +55,7 @@
 
 {{/* Not empty if the chart's config.yaml serves resources without tokens. */}}
 {{- define "halo.isOpen" -}}
-  {{- if and .server.enabled (not (.file.server.jwt).enabled) .file.entities (not .config.existingConfigMap) -}}true{{- end -}}
+  {{- if and .server.enabled (eq (toJson (.file.server.jwt).enabled) "false") .file.entities (not .config.existingConfigMap) -}}true{{- end -}}
 {{- end -}}
 
 {{- define "halo.portal" -}}

@@ -31,10 +31,36 @@
     items: [{key: db.user, path: user}, {key: db.password, path: password}]
 {{- end -}}
 
-{{/* HyperFleet's ssl.mode says what the user accepts, and its default is `disable`. */}}
+{{/* The values say what the user accepts. The chart's own Postgres has no TLS. */}}
 {{- define "halo.database.isInsecure" -}}
-  {{- $isVerified := and (eq (toString (.file.database.ssl).mode) "verify-full") (not .config.existingConfigMap) -}}
-  {{- or (not (empty .server.database.insecureTLS)) (and (eq .store "parts") (not $isVerified)) -}}
+  {{- $mode := default (empty .usesOwnPostgres | ternary "verify-full" "disable") (.file.database.ssl).mode -}}
+  {{- or (not (empty .server.database.insecureTLS)) (and (eq .store "parts") (ne $mode "verify-full")) -}}
+{{- end -}}
+
+{{/* The chart hyperfleet-api gives every Postgres this password. */}}
+{{- define "halo.postgres.publishedPassword" -}}hyperfleet-dev-password{{- end -}}
+
+{{/*
+The password of the chart's own Postgres. Postgres keeps its first one, so the chart makes one up
+only if it can find that again at the next upgrade.
+*/}}
+{{- define "halo.postgres.password" -}}
+  {{- with include "halo.text" .database.postgresql.password -}}
+    {{- . -}}
+  {{- else -}}
+    {{- $stored := dig "data" "db.password" "" (lookup "v1" "Secret" .release.namespace .names.postgresSecret) -}}
+    {{- if $stored -}}{{- b64dec $stored -}}
+    {{- else if include "halo.seesCluster" . -}}{{- randAlphaNum 32 -}}
+    {{- else -}}{{- include "halo.postgres.publishedPassword" . -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+
+{{/* Not empty if the data is in the chart's own Postgres, and everybody knows its password. */}}
+{{- define "halo.postgres.needsPolicy" -}}
+  {{- if .usesOwnPostgres -}}
+    {{- if eq (include "halo.postgres.password" .) (include "halo.postgres.publishedPassword" .) -}}true{{- end -}}
+  {{- end -}}
 {{- end -}}
 
 {{/* The limit of connections within the 5 to 200 that the server takes; empty if none is set. */}}
@@ -53,19 +79,32 @@ point to a regular sidecar: those start only after the init containers.
 {{ include "halo.container" (list $h (index . 1) $h.halo.image $h.server.resources) }}
   args:
     - migrate
-    {{- include "halo.arguments" (list (include "halo.database.migrationFlags" .) list) | trim | nindent 4 }}
-  env:
-    - {name: HYPERFLEET_CONFIG, value: /etc/hyperfleet/config.yaml}
-    {{- with include "halo.database.maxConns" $h }}
-    - {name: HYPERFLEET_DATABASE_POOL_MAX_CONNECTIONS, value: {{ quote . }}}
+    {{- /* Without a volume, Postgres is empty after each of its starts. */}}
+    {{- if and $h.usesOwnPostgres (not $h.database.postgresql.persistence.enabled) }}
+    - --new-store
     {{- end }}
-    {{- with $h.partsSecret }}{{ include "halo.database.env" . | trim | nindent 4 }}{{ end }}
+    {{- include "halo.database.migrationSetup" (list $h (last .) list) }}
+{{- end -}}
+
+{{/* (list SETTINGS ATTEMPTS VARIABLES) continues the `args` of a container that migrates. */}}
+{{- define "halo.database.migrationSetup" -}}
+  {{- $h := first . -}}
+  {{- include "halo.arguments" (list (include "halo.database.migrationFlags" (initial .)) list) | trim | nindent 4 }}
+  {{- include "halo.env" (list (include "halo.database.migrationEnv" $h) (last .)) | nindent 2 }}
   volumeMounts:
     - {name: {{ $h.names.configVolume }}, mountPath: /etc/hyperfleet, readOnly: true}
     {{- if or (eq $h.store "url") $h.halo.directDatabase.existingSecret }}
     - {name: halo-secrets, mountPath: /secrets, readOnly: true}
     {{- end }}
     {{- with $h.server.extraVolumeMounts }}{{ toYaml . | nindent 4 }}{{ end }}
+{{- end -}}
+
+{{- define "halo.database.migrationEnv" -}}
+- {name: HYPERFLEET_CONFIG, value: /etc/hyperfleet/config.yaml}
+{{- with include "halo.database.maxConns" . }}
+- {name: HYPERFLEET_DATABASE_POOL_MAX_CONNECTIONS, value: {{ quote . }}}
+{{- end }}
+{{- with .partsSecret }}{{ include "halo.database.env" . }}{{ end }}
 {{- end -}}
 
 {{- define "halo.database.migrationFlags" -}}

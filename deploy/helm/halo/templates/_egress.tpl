@@ -50,8 +50,8 @@ cannot resolve a host, so it goes by ports.
     {{- end }}
   {{- end }}
 {{- end }}
-{{- if and (.file.server.jwt).enabled (not .config.existingConfigMap) }}
-  {{- range $index, $issuer := .file.server.jwt.configs }}
+{{- if and (dig "jwt" "enabled" true .file.server) (not .config.existingConfigMap) }}
+  {{- range $index, $issuer := (.file.server.jwt).configs }}
     {{- if not $issuer.jwk_cert_file }}
 - ["config.server.jwt.configs[{{ $index }}]", "{{ include "halo.egress.port" (list (default $issuer.issuer_url $issuer.jwk_cert_url) 443) }}", ""]
     {{- end }}

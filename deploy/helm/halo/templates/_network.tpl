@@ -81,7 +81,10 @@
   {{- end -}}
 {{- end -}}
 
-{{/* (list SETTINGS NAME COMPONENT INGRESS EGRESS MORE_METADATA) denies all that its rules do not allow. */}}
+{{/*
+(list SETTINGS NAME COMPONENT INGRESS EGRESS MORE_METADATA) denies all that its rules do not allow.
+Without networkPolicy.enabled, it leaves outgoing traffic alone.
+*/}}
 {{- define "halo.network.policy" -}}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -89,7 +92,7 @@ kind: NetworkPolicy
 spec:
   podSelector:
     matchLabels: {{- include "halo.selector" (list (first .) (index . 2)) | nindent 6 }}
-  policyTypes: [Ingress, Egress]
+  policyTypes: [Ingress{{ if (first .).networkPolicy.enabled }}, Egress{{ end }}]
   {{- with index . 3 | trim }}
   ingress: {{- nindent 4 . }}
   {{- end }}

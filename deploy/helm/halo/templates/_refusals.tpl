@@ -22,6 +22,11 @@ server.database.existingSecret and config.database.host both name a database; se
 server.database.existingSecret and {{ .name }} in extraEnv both name a database; set only one of them
     {{- end }}
   {{- end }}
+  {{- $isChosen := or (.file.database.ssl).mode $s.database.insecureTLS }}
+  {{- $hasOthers := or .halo.mirror.existingSecret .halo.directDatabase.existingSecret }}
+  {{- if and (eq .store "parts") (not $isChosen) (or (not .usesOwnPostgres) $hasOthers) }}
+these values do not choose TLS for the database: set config.database.ssl.mode to verify-full, or to disable, require or verify-ca if you mean to trust the network
+  {{- end }}
   {{- if and $job.enabled (ne .store "url") (not (and $external.enabled $external.secretName)) }}
 server.database.migrateJob needs a database that exists before the release: set server.database.existingSecret or database.external
   {{- end }}
@@ -36,7 +41,7 @@ server.audit.rotation is for a volume; remove it when server.database.existingSe
 {{ $key }} must survive a restart: set server.persistence.enabled or server.database.existingSecret
     {{- end }}
   {{- end }}
-  {{- $forDatabase := dict "halo.cache" .halo.cache.enabled "halo.directDatabase" .halo.directDatabase.existingSecret
+  {{- $forDatabase := dict "halo.directDatabase" .halo.directDatabase.existingSecret
         "halo.importHyperFleetData" .halo.importHyperFleetData }}
   {{- range $key, $isOn := $forDatabase }}
     {{- if and $isOn (not $.hasDatabase) }}
@@ -79,10 +84,15 @@ server.controller needs server.controller.clickhouse.url
   {{- if and $c.enabled (lt (include "halo.seconds" $c.interval | int) 60) }}
 server.controller.interval must be a duration of at least 1m
   {{- end }}
+  {{- $files := include "halo.server.secrets" . | fromYaml }}
+  {{- $url := include "halo.text" $c.clickhouse.url | lower }}
+  {{- $isPlain := and (hasPrefix "http://" $url) (include "halo.egress.port" (list $url 80)) }}
+  {{- if and $isPlain (hasKey $files "clickhouse-password") (not (include "halo.isPassed" (list $s "clickhouse-url"))) }}
+the ClickHouse password would travel in plain text: begin server.controller.clickhouse.url with https://
+  {{- end }}
   {{- if and (or $c.enabled .hasClone) (not .hasPolicy) }}
 server.controller and server.proposals need policy.gitSync.repo
   {{- end }}
-  {{- $files := include "halo.server.secrets" . | fromYaml }}
   {{- if and (hasKey $files "killswitch-key") (not (pick $files "gateway-token" "gateway-killswitch-token")) }}
 server.killSwitch needs a token for gateways: set server.killSwitch.gatewayToken or server.gatewayTokens.killswitch
   {{- end }}
@@ -91,13 +101,30 @@ server.gatewayTokens names keys but no existingSecret
   {{- end }}
 {{- end -}}
 
-{{/* Only HyperFleet's own default, which stays behind no Ingress, may open the resource API unasked. */}}
-{{- define "halo.refusals.resources" -}}
-  {{- $isAsked := hasKey (default dict (.given.config.server).jwt) "enabled" -}}
-  {{- $isMixed := or (not .isHyperfleet) .server.ingress.enabled .hasPolicy -}}
-  {{- if and (include "halo.isOpen" .) $isMixed (not $isAsked) }}
-these values (compat: {{ .compat }}) would serve resources without tokens: set config.server.jwt.enabled, to false if you mean that, or set compat to halos and leave out config.entities
+{{/* All but the first would stop the server, perhaps after the old pod has gone. */}}
+{{- define "halo.refusals.access" -}}
+  {{- $s := .server -}}{{- $jwt := default dict .file.server.jwt -}}{{- $tenant := default dict .file.server.tenant -}}
+  {{- if and .file.entities (not (hasKey $jwt "enabled")) }}
+these values (compat: {{ .compat }}) do not choose authentication: set config.server.jwt.enabled to true, with an issuer in config.server.jwt.configs or with halo.adminTokens, or to false to let everybody who reaches the Service change resources
   {{- end }}
+  {{- $hasWayIn := or $jwt.configs .halo.adminTokens.existingSecret $s.sessionKey.existingSecret ($s.portal).sessionKeyFile
+        (include "halo.isPassed" (list $s "admin-token-file")) (include "halo.isPassed" (list $s "portal-config")) }}
+  {{- if and $jwt.enabled (not $hasWayIn) }}
+config.server.jwt.enabled would let nobody in: name an issuer in config.server.jwt.configs, or a Secret in halo.adminTokens.existingSecret
+  {{- end }}
+  {{- $trustsHeaders := and $tenant.enabled (not $tenant.claims_enabled) }}
+  {{- range $index, $issuer := dig "enabled" true $jwt | ternary $jwt.configs list }}
+    {{- $trustsHeaders = or $trustsHeaders $issuer.identity_header }}
+    {{- if eq (empty $issuer.audience) (empty $issuer.any_audience) }}
+config.server.jwt.configs[{{ $index }}] needs either audience, or any_audience: true to accept the tokens of every application
+    {{- end }}
+  {{- end }}
+  {{- if and $trustsHeaders (not $s.trustedProxyCIDRs) (not (include "halo.isPassed" (list $s "trusted-proxy-cidrs"))) }}
+any client could send the headers that name its tenant or identity: set server.trustedProxyCIDRs to the gateway's networks{{ if eq (default "auto" .given.compat) "auto" }}, and compat to {{ .compat }}{{ end }}
+  {{- end }}
+{{- end -}}
+
+{{- define "halo.refusals.resources" -}}
   {{- if not .config.existingConfigMap }}
     {{- range .ignored }}
       {{- if regexMatch `^config\.server\.(jwt|tenant)\.` . }}
@@ -133,6 +160,13 @@ shadow needs a policy: set shadow.policy.existingConfigMap, or shadow.policy.sou
   {{- end }}
   {{- if le (float64 $s.budgetUSD) 0.0 }}
 shadow.budgetUSD must be above 0
+  {{- end }}
+  {{- if not (or $s.pairKey.existingSecret (include "halo.isPassed" (list $s "pair-key-file"))) }}
+shadow needs shadow.pairKey.existingSecret, whose key encrypts the stored prompts
+  {{- end }}
+  {{- $isShared := eq (pick $s.database "existingSecret" "key" | toJson) (pick .server.database "existingSecret" "key" | toJson) }}
+  {{- if and .server.enabled $s.database.existingSecret $s.database.autoMigrate $isShared }}
+shadow.database.autoMigrate would replace the server's lost store by an empty one: remove it, and let the server or its job migrate
   {{- end }}
   {{- if not $s.token.existingSecret }}
 shadow needs shadow.token.existingSecret
@@ -173,6 +207,13 @@ the network policies would block the database: set networkPolicy.databaseEgress.
   {{- $h := first . -}}
   {{- if and (or $h.server.nativeSidecars $h.halo.pooler.enabled) (semverCompare "<1.28.0-0" (last .)) }}
 nativeSidecars and halo.pooler need Kubernetes 1.29, or 1.28 with the feature gate SidecarContainers, not {{ last . }}
+  {{- end }}
+  {{- if and $h.usesOwnPostgres (kindIs "invalid" ((($h.given.database).postgresql).persistence).enabled) }}
+    {{- with lookup "apps/v1" "Deployment" $h.release.namespace $h.names.postgres }}
+      {{- if not .spec.template.spec.volumes }}
+the running Postgres has no volume, and would lose its data when it gets one: set database.postgresql.persistence.enabled to false, or take a dump, set it to true, and restore the dump
+      {{- end }}
+    {{- end }}
   {{- end }}
   {{- $kinds := dict "Deployment" "apps/v1" "Service" "v1" "ConfigMap" "v1" "NetworkPolicy" "networking.k8s.io/v1" }}
   {{- range $kind, $version := $h.isHyperfleet | ternary (pick $kinds "Deployment") $kinds }}

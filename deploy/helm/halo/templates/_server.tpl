@@ -95,17 +95,13 @@ data-dir: /data/halo
 database-insecure-tls: {{ include "halo.database.isInsecure" . }}
   {{- end }}
 {{- else -}}
-  {{- /* With parts and without a Secret, nothing else would migrate. */ -}}
-  {{- $isAlone := and (eq .store "parts") (not .migratesInPod) (not $database.migrateJob.enabled) -}}
-auto-migrate: {{ or $isAlone (not (empty $database.autoMigrate)) }}
+auto-migrate: {{ .autoMigrates }}
+cache-dir: /cache/halo
 database-insecure-tls: {{ include "halo.database.isInsecure" . }}
 database-max-conns: {{ include "halo.database.maxConns" . }}
 lease-ttl: {{ toJson $database.leaseTTL }}
   {{- if .halo.importHyperFleetData }}
 hyperfleet-tables: import
-  {{- end }}
-  {{- if .halo.cache.enabled }}
-cache-dir: /cache/halo
   {{- end }}
   {{- if .halo.pooler.enabled }}
 {{ include "halo.pooler.flags" . }}
@@ -178,19 +174,22 @@ forge-token-file: /secrets/forge-token
 {{- if .halo.pooler.enabled }}
 {{ include "halo.pooler.container" . }}
 {{- end }}
-{{- if and .migratesInPod .database.postgresql.enabled }}
-  {{- /* The image has no other client. A migration may run twice, and this one waits for 10 minutes. */}}
-{{ include "halo.database.migration" (list . "wait-for-db" 200) }}
-{{- end }}
-{{- if .migratesInPod }}
-{{ include "halo.database.migration" (list . "db-migrate" "") }}
-{{- end }}
 {{- if .importsHalos }}
 {{ include "halo.container" (list . "import-halos" .halo.image .server.resources) }}
   {{- include "halo.script" (list . "import.sh" "/data" "/data/halo") | nindent 2 }}
   volumeMounts:
     - {name: data, mountPath: /data}
     - {name: tmp, mountPath: /tmp}
+{{- end }}
+{{- if include "halo.newStore.isInPod" . }}
+{{ include "halo.newStore.container" . }}
+{{- end }}
+{{- if and .migratesInPod .database.postgresql.enabled }}
+  {{- /* The image has no other client. A migration may run twice, and this one waits for 10 minutes. */}}
+{{ include "halo.database.migration" (list . "wait-for-db" 200) }}
+{{- end }}
+{{- if .migratesInPod }}
+{{ include "halo.database.migration" (list . "db-migrate" "") }}
 {{- end }}
 {{- if .hasPolicy }}
 {{ include "halo.gitSync" (list . true) }}
@@ -224,7 +223,7 @@ forge-token-file: /secrets/forge-token
 {{- if eq .store "volume" }}
 - {name: data, mountPath: /data}
 {{- end }}
-{{- if .halo.cache.enabled }}
+{{- if .hasDatabase }}
 - {name: halo-cache, mountPath: /cache}
 {{- end }}
 {{- if .halo.recoverFrom.existingClaim }}
@@ -272,7 +271,7 @@ forge-token-file: /secrets/forge-token
   persistentVolumeClaim:
     claimName: {{ default (print .names.server "-data") .server.persistence.existingClaim | quote }}
 {{- end }}
-{{- if .halo.cache.enabled }}
+{{- if .hasDatabase }}
 - name: halo-cache
   emptyDir: { {{- with .halo.cache.sizeLimit }}sizeLimit: {{ quote . }}{{ end -}} }
 {{- end }}

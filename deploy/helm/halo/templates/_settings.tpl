@@ -8,7 +8,9 @@ The settings in force, as JSON. Every template starts from them, and the other h
   store                    what keeps the data: url, parts (host, user and so on), volume or memory
   hasDatabase              whether that is url or parts
   partsSecret              the Secret with those parts, if there is one
+  usesOwnPostgres          whether that Secret is the one of the chart's own Postgres
   migratesInPod            whether an init container migrates
+  autoMigrates             whether the server migrates at its start
   hasPolicy, hasClone      whether the server has a synced policy, and a clone for pull requests
   importsHalos             whether an init container imports the files of Halos' server
   scripts                  the files of scripts/, by name
@@ -29,7 +31,7 @@ The settings in force, as JSON. Every template starts from them, and the other h
   {{- $_ = set $h "isHyperfleet" (eq $compat "hyperfleet") -}}
   {{- $_ = set $h "release" (dict "name" .Release.Name "namespace" .Release.Namespace
         "service" .Release.Service "chart" (printf "%s-%s" .Chart.Name .Chart.Version)
-        "appVersion" .Chart.AppVersion) -}}
+        "appVersion" .Chart.AppVersion "isInstall" .Release.IsInstall) -}}
   {{- $_ = set $h "names" (include "halo.names" $h | fromYaml) -}}
   {{- $_ = set $h "scripts" ((.Files.Glob "scripts/*").AsConfig | fromYaml) -}}
   {{- include "halo.deriveStore" $h -}}
@@ -141,9 +143,21 @@ The settings in force, as JSON. Every template starts from them, and the other h
   {{- end -}}
   {{- $_ = set . "migratesInPod" (and (not .server.database.migrateJob.enabled)
         (or $hasParts (and .isHyperfleet (eq $store "url")))) -}}
+  {{- $_ = set . "usesOwnPostgres" (and (eq $store "parts") $hasParts (not $database.external.enabled)) -}}
+  {{- /* With parts and without a Secret, nothing else would migrate. */ -}}
+  {{- $isAlone := and (eq $store "parts") (not .migratesInPod) (not .server.database.migrateJob.enabled) -}}
+  {{- $_ = set . "autoMigrates" (or $isAlone (not (empty .server.database.autoMigrate))) -}}
   {{- if eq $store "volume" -}}
     {{- $_ = set . "importsHalos" (or .halo.importHalosData (include "halo.replacesHalos" .)) -}}
   {{- end -}}
+{{- end -}}
+
+{{/*
+Not empty if Helm can look at the cluster, which it cannot in `helm template`. Helm keeps its
+releases in Secrets, so it may list those.
+*/}}
+{{- define "halo.seesCluster" -}}
+  {{- if lookup "v1" "Secret" .release.namespace "" -}}true{{- end -}}
 {{- end -}}
 
 {{/* Not empty if the cluster runs Halos' own server under our name, or an import of its files. */}}

@@ -53,6 +53,12 @@ env: {{- toYaml . | nindent 2 }}
   {{- end -}}
 {{- end -}}
 
+{{/* (list PART FLAG) is not empty if the user's args or extraEnv of this part give that flag. */}}
+{{- define "halo.isPassed" -}}
+  {{- $text := list (first .).args (first .).extraEnv | toJson | lower | replace "_" "-" -}}
+  {{- if contains (last .) $text -}}true{{- end -}}
+{{- end -}}
+
 {{/* (list NAME SECRET KEY) */}}
 {{- define "halo.secretVariable" -}}
 - name: {{ first . }}

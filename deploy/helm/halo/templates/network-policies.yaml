@@ -10,12 +10,6 @@
 ---
 {{ include "halo.network.policy" (list $h $part.name $part.component $ingress $egress dict) }}
 {{- end }}
-{{- if $h.database.postgresql.enabled }}
-{{- $servers := include "halo.network.pods" (list $h $h.names.component) | fromYamlArray }}
-{{- $ingress := include "halo.network.rule" (list "from" $servers (list $h.database.postgresql.port)) }}
----
-{{ include "halo.network.policy" (list $h $h.names.postgres "postgresql" $ingress "" dict) }}
-{{- end }}
 {{- if and $h.server.enabled $h.server.database.migrateJob.enabled }}
 {{- /* The job runs before the other policies exist, so its own is an earlier hook. */}}
 {{- $hook := include "halo.job.hook" (list -1 "before-hook-creation") | fromYaml }}
@@ -23,4 +17,10 @@
 ---
 {{ include "halo.network.policy" (list $h $h.names.migrate "migrate" "" $egress $hook) }}
 {{- end }}
+{{- end }}
+{{- if and $h.database.postgresql.enabled (or $h.networkPolicy.enabled (include "halo.postgres.needsPolicy" $h)) }}
+{{- $servers := include "halo.network.pods" (list $h $h.names.component) | fromYamlArray }}
+{{- $ingress := include "halo.network.rule" (list "from" $servers (list $h.database.postgresql.port)) }}
+---
+{{ include "halo.network.policy" (list $h $h.names.postgres "postgresql" $ingress "" dict) }}
 {{- end }}

@@ -5,7 +5,7 @@
 {{- $metadata := include "halo.metadata" (list $h $h.names.postgres "postgresql") }}
 {{- $selector := include "halo.selector" (list $h "postgresql") }}
 {{- $parts := dict "host" $h.names.postgres "port" $postgres.port "name" $postgres.database
-      "user" $postgres.user "password" $postgres.password }}
+      "user" $postgres.user "password" (include "halo.postgres.password" $h) }}
 apiVersion: v1
 kind: Secret
 {{ include "halo.metadata" (list $h $h.names.postgresSecret "postgresql") }}
@@ -47,13 +47,16 @@ spec:
           {{- $image = print . "/" (regexReplaceAll `^[^/]*[.:][^/]*/` $image "") }}
           {{- end }}
           image: {{ quote $image }}
+          {{- if $postgres.persistence.enabled }}
+          {{- include "halo.script" (list $h "postgres.sh" "/var/lib/postgresql/data") | nindent 10 }}
+          {{- end }}
           resources: {{- default dict $postgres.resources | toYaml | nindent 12 }}
           ports:
             - {name: postgresql, containerPort: {{ int $postgres.port }}, protocol: TCP}
           env:
             - {name: PGPORT, value: {{ int $postgres.port | quote }}}
             {{- if and (eq (toString $h.halo.platform) "openshift") (not $postgres.persistence.enabled) }}
-            {{- /* Postgres must own its folder. On a volume, another folder would hide the data. */}}
+            {{- /* Postgres must own its folder. */}}
             - {name: PGDATA, value: /tmp/pgdata}
             {{- end }}
             {{- range $name, $key := dict "DB" "db.name" "USER" "db.user" "PASSWORD" "db.password" }}
