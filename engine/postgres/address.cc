@@ -1,7 +1,6 @@
 #include "engine/postgres/address.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <initializer_list>
 #include <memory>
 #include <string_view>
@@ -144,7 +143,9 @@ absl::StatusOr<ServerParams> ParseUrl(const std::string& url, Variables& variabl
         continue;
       }
       params[option->keyword] = option->val;
-      if (is_default && option->envvar != nullptr && std::getenv(option->envvar) != nullptr) {
+      const bool is_built_in =
+          option->compiled != nullptr && std::string_view(option->val) == option->compiled;
+      if (is_default && !is_built_in && option->envvar != nullptr) {
         variables[option->keyword] = option->envvar;
       } else {
         variables.erase(option->keyword);

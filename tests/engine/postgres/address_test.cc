@@ -92,6 +92,8 @@ TEST(AddressTest, ARefusalNamesTheVariableThatCausedIt) {
     const Variable variable(name, value);
     EXPECT_THAT(refusal(url), testing::AllOf(HasSubstr(name), Not(HasSubstr("URL"))));
   }
+  EXPECT_THAT(refusal("host=db.example"), Not(HasSubstr("variable")));
+  EXPECT_THAT(refusal("host=a,b hostaddr=::1"), Not(HasSubstr("variable")));
   const Variable harmless("PGOPTIONS", "-csearch_path=halo");
   EXPECT_OK(Parse(local));
   EXPECT_THAT(refusal(local + "?options=-cjit%3Don"),
