@@ -35,16 +35,29 @@ void TenancyTotals::Note(const ResourceEntry* old, const ResourceEntry* added) {
 }
 
 void TenancyTotals::Add(const ResourceEntry& entry, bool is_removed) {
-  Tenancy tenancy = TenancyOf(entry.table());
-  const Row* const known = rows_.Find(tenancy);
-  Row row = known != nullptr ? *known : Row{std::make_shared<const Tenancy>(std::move(tenancy))};
+  const auto tenancy = std::make_shared<const Tenancy>(TenancyOf(entry.table()));
   const std::uint64_t bytes = StoredBytes(entry.table());
-  row.bytes = is_removed ? row.bytes - bytes : row.bytes + bytes;
-  if (row.bytes == 0) {
-    rows_.Erase(row);
-  } else {
-    rows_.Insert(std::move(row));
+  for (const Dimension& dimension : *tenancy) {
+    Row row{tenancy, &dimension};
+    if (const Row* const known = rows_.Find(row)) {
+      row = *known;
+    }
+    row.bytes = is_removed ? row.bytes - bytes : row.bytes + bytes;
+    if (row.bytes == 0) {
+      rows_.Erase(row);
+    } else {
+      rows_.Insert(std::move(row));
+    }
   }
+}
+
+TenancyTotals::Rows TenancyTotals::RowsAround(const Tenancy& tenant, const Snapshots& rows) {
+  std::vector<Rows> ranges;
+  for (const Dimension& dimension : tenant) {
+    ranges.emplace_back(rows.LowerBound(dimension), rows.UpperBound(dimension));
+  }
+  return std::ranges::min(ranges, {},
+                          [](const Rows& one) { return one.end().rank() - one.begin().rank(); });
 }
 
 Tenancy TenantCap::TenantOf(Tenancy tenancy) const {
@@ -54,8 +67,9 @@ Tenancy TenantCap::TenantOf(Tenancy tenancy) const {
 
 std::uint64_t TenantCap::BytesOf(const Tenancy& tenant, const ResourcesImage& image) const {
   std::uint64_t bytes = 0;
-  for (const TenancyTotals::Row& row : image.totals<TenancyTotals>()) {
-    if (std::ranges::includes(*row.tenancy, tenant) && TenantOf(*row.tenancy) == tenant) {
+  for (const TenancyTotals::Row& row :
+       TenancyTotals::RowsAround(tenant, image.totals<TenancyTotals>())) {
+    if (TenantOf(*row.tenancy) == tenant) {
       bytes += row.bytes;
     }
   }
@@ -65,7 +79,9 @@ std::uint64_t TenantCap::BytesOf(const Tenancy& tenant, const ResourcesImage& im
 std::map<Tenancy, std::uint64_t> TenantCap::BytesOfAll(const ResourcesImage& image) const {
   std::map<Tenancy, std::uint64_t> bytes;
   for (const TenancyTotals::Row& row : image.totals<TenancyTotals>()) {
-    bytes[TenantOf(*row.tenancy)] += row.bytes;
+    if (row.dimension == &*row.tenancy->begin()) {
+      bytes[TenantOf(*row.tenancy)] += row.bytes;
+    }
   }
   bytes.erase(Tenancy());
   return bytes;

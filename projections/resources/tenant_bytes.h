@@ -5,7 +5,9 @@
 
 #include <map>
 #include <memory>
+#include <ranges>
 #include <set>
+#include <tuple>
 
 #include "engine/base/persistent_tree.h"
 #include "projections/resources/entry.h"
@@ -26,16 +28,26 @@ std::uint64_t StoredBytes(const schemas::Resource& resource);
 // Sums StoredBytes by tenancy, for the table of resources. One thread has it; it never blocks.
 class TenancyTotals {
  public:
+  using Dimension = Tenancy::value_type;
+  // A tenancy has one row for each of its dimensions, so that any of them finds it.
   struct Row {
     std::shared_ptr<const Tenancy> tenancy;
+    const Dimension* dimension = nullptr;  // It points into `tenancy`.
     std::uint64_t bytes = 0;
   };
   struct Order {
-    bool operator()(const Row& a, const Row& b) const { return *a.tenancy < *b.tenancy; }
-    bool operator()(const Row& a, const Tenancy& b) const { return *a.tenancy < b; }
-    bool operator()(const Tenancy& a, const Row& b) const { return a < *b.tenancy; }
+    bool operator()(const Row& a, const Row& b) const {
+      return std::tie(*a.dimension, *a.tenancy) < std::tie(*b.dimension, *b.tenancy);
+    }
+    bool operator()(const Row& a, const Dimension& b) const { return *a.dimension < b; }
+    bool operator()(const Dimension& a, const Row& b) const { return a < *b.dimension; }
   };
   using Snapshots = engine::PersistentTree<Row, Order>::Snapshots;
+  using Rows = std::ranges::subrange<Snapshots::Iterator>;
+
+  // Returns the rows of the tenant's rarest dimension. Its own tenancies are among them.
+  // REQUIRES: the tenant has a dimension.
+  static Rows RowsAround(const Tenancy& tenant, const Snapshots& rows);
 
   // Either entry may be null.
   void Note(const ResourceEntry* old, const ResourceEntry* added);
@@ -53,6 +65,7 @@ class TenancyTotals {
 // The cap counts by the required dimensions, because members can make up values for the others.
 struct TenantCap {
   Tenancy TenantOf(Tenancy tenancy) const;
+  // REQUIRES: the tenant has a dimension.
   std::uint64_t BytesOf(const Tenancy& tenant, const ResourcesImage& image) const;
   std::map<Tenancy, std::uint64_t> BytesOfAll(const ResourcesImage& image) const;
   // REQUIRES: the proposal has records of resources only.

@@ -10,7 +10,7 @@ projections_test = executable('projections_test',
         'resources/names_test.cc', 'resources/projection_test.cc', 'resources/references_test.cc',
         'resources/rules_test.cc', 'resources/serialisable_test.cc',
         'resources/tenant_scope_test.cc', 'saved_state_test.cc'),
-  files('resources/delayed_deletion_test.cc'),
+  files('resources/delayed_deletion_test.cc', 'resources/tenant_bytes_test.cc'),
   cel_cases, conditions_cases,
   override_options: unoptimised,
   # For snippets that the compiler has to refuse.
