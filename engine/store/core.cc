@@ -2,7 +2,9 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
+#include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "engine/store/call.h"
 #include "engine/store/user_code.h"
 
 namespace engine::inline libhalo {
@@ -12,6 +14,16 @@ constexpr std::size_t kReaderThreads = 8;
 constexpr std::int64_t kHeartbeatLagMicros = 1'000'000;
 // After Stop, calls may go on for this long.
 constexpr Duration kCallsGrace = std::chrono::milliseconds(250);
+
+absl::StatusOr<std::vector<Record>> ReadPageRows(Journal& journal, StreamId stream, Position from,
+                                                 int limit, Deadline deadline) {
+  std::vector<Record> rows;
+  RETURN_IF_ERROR(CatchOutOfMemory([&]() -> absl::Status {
+    ASSIGN_OR_RETURN(rows, journal.ReadStream(stream, from, limit, deadline));
+    return absl::OkStatus();
+  }));
+  return rows;
+}
 
 }  // namespace
 
@@ -64,7 +76,9 @@ void Store::Stop() {
 absl::Status StoreCore::Start(Engine& engine, RuntimeSetup setup) {
   ASSIGN_OR_RETURN(runtime_, Runtime::Start(engine, std::move(setup)));
   tx_at_start_ = runtime_->main().Last()->tx;
-  pages_ = std::make_unique<PageCache>(runtime_->journal(), readers_);
+  pages_ = std::make_unique<PageCache>(
+      PageCacheOptions{.read = std::bind_front(ReadPageRows, std::ref(runtime_->journal())),
+                       .post = std::bind_front(&Workers::Post, &readers_)});
   if (!streams().empty()) {
     repairer_ = std::make_unique<Repairer>(*this);
   }

@@ -1,7 +1,7 @@
 store_lib = static_library('store',
   files('backend.cc', 'call.cc', 'callbacks.cc', 'checkpoint.cc', 'core.cc', 'declarations.cc',
         'fetch.cc', 'health.cc', 'index_tree.cc', 'job_list.cc', 'key_history.cc', 'leased_job.cc',
-        'open.cc', 'own_streams.cc', 'padding.cc', 'page_cache.cc', 'past.cc', 'read.cc',
+        'open.cc', 'own_streams.cc', 'padding.cc', 'past.cc', 'read.cc',
         'repairer.cc', 'retry_key.cc', 'rows_builder.cc', 'setup.cc', 'stream_feed.cc',
         'subscriber.cc', 'subscription.cc', 'table_image.cc', 'table_projection.cc',
         'table_row.cc', 'timers.cc', 'unique_indexes.cc', 'user_code.cc', 'view_reader.cc',

@@ -1,6 +1,7 @@
-#include "engine/store/page_cache.h"
+#include "engine/runtime/page_cache.h"
 
 #include "engine/memory/memory.h"
+#include "engine/store/workers.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/clocks.h"
 
@@ -41,7 +42,9 @@ class PageCacheTest : public testing::Test {
   Interception during_read;
   support::HandClock clock;
   Workers readers{"reader", 2};
-  PageCache cache{journal, readers, clock};
+  PageCache cache{{.read = std::bind_front(&Journal::ReadStream, &journal),
+                   .post = std::bind_front(&Workers::Post, &readers),
+                   .clock = &clock}};
 };
 
 TEST_F(PageCacheTest, AHundredSubscribersShareOneReadForASecond) {
@@ -74,6 +77,13 @@ TEST_F(PageCacheTest, ASubscriberWaitsForAnothersReadOnlyUntilItsOwnDeadline) {
   });
   ASSERT_OK(Read(1, 1));
   EXPECT_EQ(reads, 1);
+}
+
+TEST_F(PageCacheTest, APageEndsWhereTheNextOneBegins) {
+  for (const std::uint64_t from : {900, 500, 400, 1}) {
+    ASSERT_OK(Read(from, 950));
+  }
+  EXPECT_EQ(journal.rows_read(), 950U);
 }
 
 TEST_F(PageCacheTest, KeepsNoEmptyPageAndOnlyAFewUsedOnes) {

@@ -1,10 +1,9 @@
-#include "engine/store/page_cache.h"
+#include "engine/runtime/page_cache.h"
 
 #include <algorithm>
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/store/call.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -13,9 +12,6 @@ constexpr Duration kUsedPageLifetime = std::chrono::seconds(1);
 constexpr Duration kUnreadPageLifetime = std::chrono::minutes(1);
 constexpr Duration kReadAheadTimeout = std::chrono::seconds(1);
 constexpr std::size_t kMaxUsedPages = 16;
-constexpr std::size_t kCacheBytes = std::size_t{32} << 20;
-// The pages of one subscriber's streams take about this much together.
-constexpr std::size_t kSubscriberBytes = kCacheBytes / 4;
 // A smaller page counts as this, which limits the number of pages.
 constexpr std::size_t kLeastPageBytes = std::size_t{16} << 10;
 // With two, Postgres sends one page while this process decodes the other.
@@ -55,14 +51,15 @@ absl::StatusOr<JournalPagePtr> PageCache::Read(const PageRequest& request, Deadl
 
 JournalPagePtr PageCache::HandOut(Entry& entry, const PageRequest& request) {
   const std::vector<Record>& records = entry.page->records;
-  if (!std::exchange(entry.is_asked_for, true) && records.size() == kSubscriptionPageRows &&
-      (1 + kPagesAhead) * entry.bytes * request.streams <= kSubscriberBytes &&
+  if (options_.post && !std::exchange(entry.is_asked_for, true) &&
+      records.size() == kSubscriptionPageRows &&
+      (1 + kPagesAhead) * entry.bytes * request.streams <= subscriber_bytes() &&
       !IsBeforePurge(records, request)) {
     for (std::size_t ahead = 0; ahead < kPagesAhead; ++ahead) {
       PageRequest next = request;
       next.from = Position{Raw(entry.last) + ahead * kSubscriptionPageRows + 1};
       if (Raw(next.from) + kSubscriptionPageRows - 1 <= Raw(request.end)) {
-        readers_.Post([this, next] { ReadAhead(next); });
+        options_.post([this, next] { ReadAhead(next); });
       }
     }
   }
@@ -79,7 +76,7 @@ void PageCache::ReadAhead(const PageRequest& request) {
       unread_bytes += entry->is_loading || entry->page->is_used_up ? 0 : entry->bytes;
     }
     // It must not push out the pages that subscribers are in the middle of.
-    if (unread_bytes > kCacheBytes / 2 || Find(request) != nullptr) {
+    if (unread_bytes > options_.max_bytes / 2 || Find(request) != nullptr) {
       return;
     }
     own = Add(request);
@@ -89,24 +86,19 @@ void PageCache::ReadAhead(const PageRequest& request) {
 
 absl::Status PageCache::Load(const EntryPtr& entry, Deadline deadline) {
   const PageRequest& request = entry->request;
-  std::shared_ptr<JournalPage> page;
-  absl::Status status = CatchOutOfMemory([&]() -> absl::Status {
-    page = std::make_shared<JournalPage>();
-    const auto rows = static_cast<int>(Raw(entry->last) - Raw(request.from) + 1);
-    ASSIGN_OR_RETURN(page->records,
-                     journal_.ReadStream(request.stream, request.from, rows, deadline));
-    return absl::OkStatus();
-  });
-  const std::size_t bytes = status.ok() ? CostOf(page->records) : 0;
+  const auto rows = static_cast<int>(Raw(entry->last) - Raw(request.from) + 1);
+  auto records = options_.read(request.stream, request.from, rows, deadline);
+  const std::size_t bytes = records.ok() ? CostOf(*records) : 0;
   const MutexLock lock(mutex_);
-  entry->page = page;
   entry->is_loading = false;
-  entry->loaded_at = clock_.SinceBoot();
+  entry->loaded_at = options_.clock->SinceBoot();
   loaded_.SignalAll();
-  if (!status.ok() || page->records.empty()) {
+  if (!records.ok() || records->empty()) {
     entries_.remove(entry);
-    return status;
+    return records.status();
   }
+  JournalPage* const page = entry->page.get();
+  page->records = *std::move(records);
   // After a gap, the rows may go beyond what the request's history is known to have.
   entry->last = std::min(entry->last, page->records.back().position);
   entry->bytes = std::max(bytes, kLeastPageBytes);
@@ -115,16 +107,13 @@ absl::Status PageCache::Load(const EntryPtr& entry, Deadline deadline) {
   }
   row_bytes_[request.stream] = bytes / page->records.size();
   Shrink();
-  return status;
+  return absl::OkStatus();
 }
 
 PageCache::EntryPtr PageCache::Find(const PageRequest& request) {
   const auto found = std::ranges::find_if(entries_, [&](const EntryPtr& entry) {
-    return entry->request.stream == request.stream && entry->request.from <= request.from &&
-           request.from <= entry->last &&
-           GUARD("library.page-of-history", entry->request.history == request.history) &&
-           (entry->is_loading ||
-            (!IsExpired(*entry) && !IsBeforePurge(entry->page->records, request)));
+    return entry->request.from <= request.from && request.from <= entry->last &&
+           Serves(*entry, request);
   });
   if (found == entries_.end()) {
     return nullptr;
@@ -135,16 +124,29 @@ PageCache::EntryPtr PageCache::Find(const PageRequest& request) {
 
 PageCache::EntryPtr PageCache::Add(const PageRequest& request) {
   const std::size_t row_bytes =
-      row_bytes_.try_emplace(request.stream, kSubscriberBytes / kSubscriptionPageRows)
+      row_bytes_.try_emplace(request.stream, subscriber_bytes() / kSubscriptionPageRows)
           .first->second;
   const std::uint64_t rows = std::clamp<std::uint64_t>(
-      kSubscriberBytes / request.streams / row_bytes, 1, kSubscriptionPageRows);
-  const Position last = std::min(request.end, Position{Raw(request.from) + rows - 1});
+      subscriber_bytes() / request.streams / row_bytes, 1, kSubscriptionPageRows);
+  Position last = std::min(request.end, Position{Raw(request.from) + rows - 1});
+  // The page ends before the next one, or subscribers at different positions would read it again.
+  for (const EntryPtr& entry : entries_) {
+    if (request.from < entry->request.from && entry->request.from <= last &&
+        Serves(*entry, request)) {
+      last = Position{Raw(entry->request.from) - 1};
+    }
+  }
   return entries_.emplace_back(std::make_shared<Entry>(Entry{request, last}));
 }
 
+bool PageCache::Serves(const Entry& entry, const PageRequest& request) const {
+  return entry.request.stream == request.stream &&
+         GUARD("library.page-of-history", entry.request.history == request.history) &&
+         (entry.is_loading || (!IsExpired(entry) && !IsBeforePurge(entry.page->records, request)));
+}
+
 bool PageCache::IsExpired(const Entry& entry) const {
-  return clock_.SinceBoot() - entry.loaded_at >=
+  return options_.clock->SinceBoot() - entry.loaded_at >=
          (entry.page->is_used_up ? kUsedPageLifetime : kUnreadPageLifetime);
 }
 
@@ -158,8 +160,8 @@ void PageCache::Shrink() {
       if (entry.is_loading || entry.page->is_used_up != is_used_up) {
         continue;
       }
-      if (bytes + entry.bytes > kCacheBytes || (is_used_up && ++used_pages > kMaxUsedPages) ||
-          IsExpired(entry)) {
+      if (bytes + entry.bytes > options_.max_bytes ||
+          (is_used_up && ++used_pages > kMaxUsedPages) || IsExpired(entry)) {
         place = entries_.erase(place);
       } else {
         bytes += entry.bytes;

@@ -1,5 +1,5 @@
-// PageCache keeps the pages that a store's subscribers have read from the journal, so that each
-// record is read about once.
+// PageCache keeps the pages that subscribers have read from the journal, so that each record is
+// read about once. The library's subscriptions use one, and so do the server's watches.
 //
 // After a commit, all subscribers at the end of a stream want the same rows. One of them reads
 // those, and the others wait for it. A subscriber of several streams takes only a part of each
@@ -9,12 +9,12 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <list>
 #include <map>
 
 #include "engine/base/mutex.h"
 #include "engine/journal.h"
-#include "engine/store/workers.h"
 
 namespace engine::inline libhalo {
 
@@ -41,12 +41,20 @@ struct JournalPage {
 };
 using JournalPagePtr = std::shared_ptr<const JournalPage>;
 
-// Thread-safe. It keeps at most 32 MiB.
+struct PageCacheOptions {
+  // It is Journal::ReadStream, and must not throw.
+  std::function<absl::StatusOr<std::vector<Record>>(StreamId, Position, int, Deadline)> read;
+  // It runs a task on another thread, and all tasks must end before the cache does. Without it,
+  // nothing is read ahead.
+  std::function<void(std::function<void()>)> post = {};
+  std::size_t max_bytes = std::size_t{32} << 20;
+  const Clock* clock = &SystemClock();
+};
+
+// Thread-safe.
 class PageCache {
  public:
-  // `readers` must finish before the cache or the journal is destroyed.
-  PageCache(Journal& journal, Workers& readers, const Clock& clock = SystemClock())
-      : journal_(journal), readers_(readers), clock_(clock) {}
+  explicit PageCache(PageCacheOptions options) : options_(std::move(options)) {}
 
   // Returns a page with the first rows that Journal::ReadStream has from `request.from` on, and
   // fails as that does. The page may begin earlier, and may go beyond `request.end`.
@@ -56,7 +64,7 @@ class PageCache {
   struct Entry {
     PageRequest request;
     Position last;
-    JournalPagePtr page = nullptr;
+    std::shared_ptr<JournalPage> page = std::make_shared<JournalPage>();
     bool is_loading = true;
     bool is_asked_for = false;
     std::size_t bytes = 0;
@@ -70,13 +78,15 @@ class PageCache {
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   EntryPtr Find(const PageRequest& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   EntryPtr Add(const PageRequest& request) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Whether the request may get the entry's page, if that has its position.
+  bool Serves(const Entry& entry, const PageRequest& request) const;
   bool IsExpired(const Entry& entry) const;
+  // The pages of one subscriber's streams take about this much together.
+  std::size_t subscriber_bytes() const { return options_.max_bytes / 4; }
   // Drops pages until the rest is within the limits.
   void Shrink() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
-  Journal& journal_;
-  Workers& readers_;
-  const Clock& clock_;
+  const PageCacheOptions options_;
   Mutex mutex_;  // It guards the entries' members too.
   CondVar loaded_;
   std::list<EntryPtr> entries_ ABSL_GUARDED_BY(mutex_);  // The least recently used comes first.
