@@ -34,6 +34,9 @@ class BodySource {
   // what came before, after `wake`, and about once a second. Must not block. Bytes are not kept
   // for clients that do not take them: a source is not asked then.
   virtual Piece Next() = 0;
+  // The client has not taken the last piece, so the source should free what it can get again. It is
+  // called in the place of Next for as long as that lasts.
+  virtual void Pause() {}
   // The server is going down: what Next gives from now on should soon be the last.
   virtual void End() = 0;
 };

@@ -12,6 +12,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
+#include "engine/base/check.h"
 #include "engine/base/checksum.h"
 #include "engine/base/status_macros.h"
 
@@ -74,9 +75,44 @@ absl::StatusOr<SSL_CTX*> MakeContext(const TlsFiles& files) {
   return context.release();
 }
 
+int ReadFromWire(BIO* bio, char* bytes, std::size_t size, std::size_t* read) {
+  std::string_view& received = static_cast<TlsWire*>(BIO_get_data(bio))->received;
+  *read = received.copy(bytes, size);
+  received.remove_prefix(*read);
+  BIO_clear_retry_flags(bio);
+  if (*read == 0) {
+    BIO_set_retry_read(bio);
+  }
+  return *read > 0 ? 1 : 0;
+}
+
+int WriteToWire(BIO* bio, const char* bytes, std::size_t size, std::size_t* written) {
+  static_cast<TlsWire*>(BIO_get_data(bio))->to_send.append(bytes, size);
+  *written = size;
+  return 1;
+}
+
+// Returns null when memory is short.
+BIO* NewWireBio() {
+  static const BIO_METHOD* const kMethod = [] {
+    BIO_METHOD* const method = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "wire");
+    ENGINE_CHECK(method != nullptr);
+    BIO_meth_set_read_ex(method, ReadFromWire);
+    BIO_meth_set_write_ex(method, WriteToWire);
+    BIO_meth_set_ctrl(method, [](BIO* /*bio*/, int command, long /*number*/, void* /*pointer*/) {
+      return command == BIO_CTRL_FLUSH ? 1L : 0L;
+    });
+    return method;
+  }();
+  return BIO_new(kMethod);
+}
+
 }  // namespace
 
-TlsSession::TlsSession(ssl_st* ssl) : ssl_(ssl) {}
+TlsSession::TlsSession(ssl_st* ssl) : ssl_(ssl) {
+  BIO_set_data(SSL_get_rbio(ssl_), &wire_);
+  BIO_set_init(SSL_get_rbio(ssl_), 1);
+}
 
 TlsSession::~TlsSession() {
   SSL_free(ssl_);
@@ -84,14 +120,7 @@ TlsSession::~TlsSession() {
 
 TlsSession::State TlsSession::Receive(std::string_view bytes, std::string& plain) {
   ERR_clear_error();
-  while (!bytes.empty()) {
-    const auto size = static_cast<int>(std::min<std::size_t>(bytes.size(), INT_MAX));
-    const int taken = BIO_write(SSL_get_rbio(ssl_), bytes.data(), size);
-    if (taken <= 0) {
-      return State::kBroken;
-    }
-    bytes.remove_prefix(static_cast<std::size_t>(taken));
-  }
+  wire_.received = bytes;
   std::array<char, 16384> part;
   for (;;) {
     // Makes the handshake too, for as long as it is not done.
@@ -100,6 +129,7 @@ TlsSession::State TlsSession::Receive(std::string_view bytes, std::string& plain
       plain.append(part.data(), static_cast<std::size_t>(got));
       continue;
     }
+    wire_.received = {};  // Anything that is left follows an error or the peer's end.
     switch (SSL_get_error(ssl_, got)) {
       case SSL_ERROR_WANT_READ:
         return SSL_is_init_finished(ssl_) == 1 ? State::kOpen : State::kHandshake;
@@ -113,9 +143,12 @@ TlsSession::State TlsSession::Receive(std::string_view bytes, std::string& plain
 }
 
 void TlsSession::Send(std::string_view plain) {
+  if (plain.size() > SSL3_RT_MAX_PLAIN_LENGTH) {
+    wire_.to_send.reserve(wire_.to_send.size() + plain.size() + plain.size() / 64);
+  }
   while (!plain.empty()) {
     const auto size = static_cast<int>(std::min<std::size_t>(plain.size(), INT_MAX));
-    // A BIO in memory takes everything.
+    // The wire takes everything.
     const int sent = SSL_write(ssl_, plain.data(), size);
     if (sent <= 0) {
       ERR_clear_error();
@@ -133,12 +166,7 @@ void TlsSession::End() {
 }
 
 std::string TlsSession::TakeBytes() {
-  BIO* const bio = SSL_get_wbio(ssl_);
-  std::string bytes(BIO_ctrl_pending(bio), '\0');
-  if (!bytes.empty()) {
-    BIO_read(bio, bytes.data(), static_cast<int>(bytes.size()));
-  }
-  return bytes;
+  return std::exchange(wire_.to_send, {});
 }
 
 // The checksum is taken first: what changes while it is read is read again by the next Refresh.
@@ -174,15 +202,13 @@ std::unique_ptr<TlsSession> TlsContext::Accept() const {
     engine::MutexLock lock(mutex_);
     ssl = SSL_new(context_);
   }
-  BIO* const in = BIO_new(BIO_s_mem());
-  BIO* const out = BIO_new(BIO_s_mem());
-  if (ssl == nullptr || in == nullptr || out == nullptr) {
+  BIO* const wire = NewWireBio();
+  if (ssl == nullptr || wire == nullptr) {
     SSL_free(ssl);
-    BIO_free(in);
-    BIO_free(out);
+    BIO_free(wire);
     return nullptr;
   }
-  SSL_set_bio(ssl, in, out);  // Both are the session's now.
+  SSL_set_bio(ssl, wire, wire);
   SSL_set_accept_state(ssl);
   return std::make_unique<TlsSession>(ssl);
 }

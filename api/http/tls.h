@@ -25,9 +25,16 @@ struct TlsFiles {
   std::string key_file;   // PEM, not encrypted.
 };
 
+// The encrypted bytes of one connection. OpenSSL's own buffers in memory would never shrink.
+struct TlsWire {
+  std::string_view received;  // It is empty between calls.
+  std::string to_send;
+};
+
 // One connection. One thread; never blocks.
 class TlsSession {
  public:
+  // Takes over `ssl` and its BIO.
   explicit TlsSession(ssl_st* ssl);
   ~TlsSession();
   TlsSession(const TlsSession&) = delete;
@@ -51,6 +58,7 @@ class TlsSession {
 
  private:
   ssl_st* const ssl_;
+  TlsWire wire_;
 };
 
 // Thread-safe. Load and Refresh read files.

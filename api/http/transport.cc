@@ -29,6 +29,8 @@ using asio::ip::tcp;
 using ErrorCode = boost::system::error_code;
 using Descriptor = asio::posix::basic_stream_descriptor<IoExecutor>;
 
+constexpr std::size_t kReadsInRound = 8;
+
 // The core whose I/O thread this is.
 thread_local const TransportCore* current_core = nullptr;
 
@@ -128,6 +130,27 @@ void TransportCore::SendSoon(std::shared_ptr<Connection> connection) {
 void TransportCore::SendDue() {
   for (const auto& connection : std::exchange(due_, {})) {
     connection->SendDue();
+  }
+}
+
+bool TransportCore::ReadSoon(std::shared_ptr<Connection> connection) {
+  to_read_.push_back(std::move(connection));
+  if (to_read_.size() == 1) {
+    asio::post(io_, [this] { StartReads(); });
+  }
+  return to_read_.size() > kReadsInRound;
+}
+
+// Each round of the event loop reads from only a few large bodies. A kill needs several rounds, and
+// would otherwise wait in each for a piece of every body that is arriving.
+void TransportCore::StartReads() {
+  for (std::size_t i = 0; i < kReadsInRound && !to_read_.empty(); ++i) {
+    const std::shared_ptr<Connection> connection = std::move(to_read_.front());
+    to_read_.pop_front();
+    connection->ReadInTurn();
+  }
+  if (!to_read_.empty()) {
+    asio::post(io_, [this] { StartReads(); });
   }
 }
 
@@ -304,6 +327,7 @@ void TransportCore::OnTick() {
   for (const auto& connection : Connections()) {
     connection->OnTick(now);
   }
+  CutOffTheSlowest();  // Requests may have taken some of the room.
   for (const auto& listener : listeners_) {
     if (!draining_ && std::exchange(listener->is_waiting, false)) {
       Accept(*listener);
@@ -317,34 +341,6 @@ void TransportCore::CountAnswer(bool was_refused) {
   requests_.fetch_add(1, std::memory_order_relaxed);
   if (was_refused) {
     refused_.fetch_add(1, std::memory_order_relaxed);
-  }
-}
-
-void TransportCore::CountUnsent(std::size_t before, std::size_t now) {
-  unsent_.fetch_add(now - before, std::memory_order_relaxed);
-  if (now > before) {
-    CutOffTheSlowest();
-  }
-}
-
-void TransportCore::CutOffTheSlowest() {
-  while (
-      !GUARD("http.max_unsent", unsent_.load(std::memory_order_relaxed) <= options_.max_unsent)) {
-    std::shared_ptr<Connection> slowest;
-    std::size_t waiting = 0;
-    for (const auto& connection : connections_) {
-      if (connection->unsent() > 0) {
-        ++waiting;
-        if (slowest == nullptr || connection->waits_until() < slowest->waits_until()) {
-          slowest = connection;
-        }
-      }
-    }
-    if (waiting < 2) {
-      return;  // An answer that is too large by itself is sent all the same.
-    }
-    cut_off_.fetch_add(1, std::memory_order_relaxed);
-    slowest->CutOff();
   }
 }
 
@@ -383,6 +379,7 @@ void TransportCore::Stop() {
   }
   held_.clear();
   due_.clear();
+  to_read_.clear();
   connections_.clear();
   listeners_.clear();
 }
@@ -397,6 +394,8 @@ TransportStats TransportCore::stats() const {
   stats.requests = requests_.load(std::memory_order_relaxed);
   stats.refused = refused_.load(std::memory_order_relaxed);
   stats.unsent = unsent_.load(std::memory_order_relaxed);
+  stats.held = buffer_bytes_.load(std::memory_order_relaxed) +
+               request_bytes_.load(std::memory_order_relaxed);
   stats.cut_off = cut_off_.load(std::memory_order_relaxed);
   return stats;
 }
@@ -475,7 +474,7 @@ void TransportCore::Dispatch(const Router& router, const std::shared_ptr<Request
   if (early_(router, request, responder)) {
     return;
   }
-  if (held_.size() >= options_.max_queue || request->deadline().HasPassed()) {
+  if (is_full || held_.size() >= options_.max_queue || request->deadline().HasPassed()) {
     return responder.Answer(
         router.Refuse(*request, Refusal::kOverloaded, "the server is starting"));
   }

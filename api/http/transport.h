@@ -11,11 +11,10 @@
 // more than `max_queue` parked requests (503 with `Retry-After: 1`). After a framing error the
 // connection closes.
 //
-// Answers that clients are slow to take are kept in memory, `max_unsent` bytes over all
-// connections at most, or one answer if that alone is larger. What is over that is made room for
-// by closing connections, the one that has taken nothing for the longest time first: who reads on
-// is not made to suffer for who does not. Answers that other threads have just handed over come on
-// top of that for as long as the I/O thread has not looked at them.
+// Requests that are still arriving and answers that clients are slow to take share a part of the
+// memory budget. Beyond it, the connection whose bytes have waited longest makes room: its request
+// gets 503, or it is closed. A connection that is alone may hold more. Answers that other threads
+// have just handed over come on top, until the I/O thread has looked at them.
 //
 // An answer may be sent piece by piece for as long as its source likes (BodySource). It costs a
 // connection and no place among the parked, its source is asked only as fast as the client takes
@@ -38,6 +37,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "api/http/memory_budget.h"
 #include "api/http/router.h"
 #include "api/http/tls.h"
 #include "engine/base/clock.h"
@@ -46,11 +46,11 @@
 namespace api {
 
 struct TransportOptions {
-  std::size_t max_body = std::size_t{8} << 20;                  // bytes
-  std::size_t max_head = std::size_t{32} << 10;                 // bytes
-  std::size_t max_queue = 4096;                                 // requests parked at once
-  std::size_t max_connections = 16384;                          // more are closed as they come
-  std::size_t max_unsent = std::size_t{256} << 20;              // bytes, of all connections
+  std::size_t max_body = std::size_t{8} << 20;   // bytes
+  std::size_t max_head = std::size_t{32} << 10;  // bytes
+  std::size_t max_queue = 4096;                  // requests parked at once
+  std::size_t max_connections = 16384;           // more are closed as they come
+  MemoryBudget budget = {};
   engine::Duration head_timeout = std::chrono::seconds(10);     // first byte to end of head
   engine::Duration read_timeout = std::chrono::seconds(30);     // first byte to end of body
   engine::Duration idle_timeout = std::chrono::seconds(620);    // between requests
@@ -72,9 +72,10 @@ struct TransportStats {
   std::uint64_t accepted = 0;     // connections since the start
   std::uint64_t turned_away = 0;  // connections closed because of max_connections
   std::uint64_t requests = 0;     // answered since the start
-  std::uint64_t refused = 0;      // of these 503 because of max_queue
+  std::uint64_t refused = 0;      // of these 503 because of max_queue or the budget
   std::uint64_t unsent = 0;       // bytes of answers that clients have not taken, now
-  std::uint64_t cut_off = 0;      // connections closed because of max_unsent
+  std::uint64_t held = 0;         // bytes of requests and of connections' buffers, now
+  std::uint64_t cut_off = 0;      // connections closed because of the budget
 };
 
 // Decides about a request that arrives before Transport::Start. It either answers through

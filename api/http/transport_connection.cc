@@ -9,7 +9,6 @@
 #include <boost/asio/error.hpp>
 
 #include "engine/base/guard.h"
-#include "engine/base/logging.h"
 
 namespace api {
 namespace {
@@ -21,6 +20,11 @@ constexpr std::size_t kMoreThanHead = std::size_t{32} << 10;
 constexpr std::size_t kGather = std::size_t{64} << 10;
 // How long a closed connection is read on, so that the client gets the answer and no reset.
 constexpr engine::Duration kLingerTime = std::chrono::seconds(2);
+
+// Assigning an empty string would keep the buffer.
+void FreeBuffer(std::string& buffer) {
+  std::string().swap(buffer);
+}
 
 std::string AddressOf(const TcpSocket& socket) {
   boost::system::error_code error;
@@ -65,7 +69,8 @@ void Connection::SetWait(Wait wait) {
       wait_until_ = engine::Duration::max();
       break;
     case Wait::kWrite:
-      wait_until_ = core_.Now() + options.write_timeout;
+      progress_at_ = core_.Now();
+      wait_until_ = progress_at_ + options.write_timeout;
       break;
     case Wait::kLinger:
       wait_until_ = core_.Now() + kLingerTime;
@@ -87,21 +92,6 @@ void Connection::OnTick(engine::Duration now) {
   }
 }
 
-void Connection::CutOff() {
-  engine::Log(engine::Severity::kWarning, "a client that is too slow was cut off",
-              {{"remote_address", remote_address_}, {"unsent_bytes", unsent_}});
-  Close();
-}
-
-// Only what has to wait: what the kernel takes at once never adds up.
-void Connection::CountUnsent() {
-  std::size_t now = 0;
-  if (is_writing_ && !is_closed_) {
-    now = out_.size() + tail_.size() - written_ + (answer_ ? answer_->body.size() : 0);
-  }
-  core_.CountUnsent(std::exchange(unsent_, now), now);
-}
-
 void Connection::Close() {
   if (is_closed_) {
     return;
@@ -114,7 +104,9 @@ void Connection::Close() {
 void Connection::Abort() {
   is_closed_ = true;
   EndStream();
-  CountUnsent();
+  parser_.reset();
+  FreeOutput();
+  CountMemory();
   if (exchange_ != nullptr) {
     exchange_->SetGone();
     exchange_.reset();
@@ -151,7 +143,7 @@ void Connection::MakeRoom() {
   if (in_begin_ == in_end_) {
     in_begin_ = in_end_ = 0;
     if (parser_ == std::nullopt && in_.size() > 2 * kFirstBuffer) {
-      in_ = std::string();  // An idle connection holds little.
+      FreeBuffer(in_);  // An idle connection holds little.
     }
   }
   if (in_begin_ > 0 && in_.size() - in_end_ < kFirstBuffer / 2) {
@@ -160,8 +152,9 @@ void Connection::MakeRoom() {
     in_begin_ = 0;
   }
   const std::size_t most = core_.options().max_head + kMoreThanHead;
-  if (wait_ == Wait::kBody) {
-    in_.resize(most);
+  // A client that has only announced a body, or sends a small one, gets no large buffer.
+  if (wait_ == Wait::kBody && parser_ && parser_->body_bytes() > kFirstBuffer / 2) {
+    in_.resize(std::max(most, in_.size()));
   } else if (in_.size() - in_end_ < kFirstBuffer / 2) {
     in_.resize(std::min(most, std::max(kFirstBuffer, 2 * in_.size())));
   }
@@ -171,16 +164,31 @@ void Connection::Read() {
   if (is_reading_ || is_closed_ || has_ended_) {
     return;
   }
+  if (std::exchange(has_read_much_, false)) {
+    is_reading_ = true;
+    const bool is_line_long = core_.ReadSoon(shared_from_this());
+    if (in_begin_ == in_end_ && (is_line_long || !parser_)) {
+      in_begin_ = in_end_ = 0;
+      FreeBuffer(in_);
+    }
+    return;
+  }
   MakeRoom();
   if (in_end_ == in_.size()) {
     return;  // Full of pipelined requests: read on when one of them has been answered.
   }
   is_reading_ = true;
   socket_.async_read_some(
-      asio::buffer(in_.data() + in_end_, in_.size() - in_end_),
+      is_settled_ ? core_.discarded() : asio::buffer(in_.data() + in_end_, in_.size() - in_end_),
       [self = shared_from_this()](const boost::system::error_code& error, std::size_t size) {
         self->OnRead(error, size);
       });
+}
+
+void Connection::ReadInTurn() {
+  is_reading_ = false;
+  Read();
+  CountMemory();
 }
 
 void Connection::OnRead(const boost::system::error_code& error, std::size_t size) {
@@ -194,8 +202,12 @@ void Connection::OnRead(const boost::system::error_code& error, std::size_t size
   if (error) {
     return Close();
   }
+  has_read_much_ = size > 2 * kFirstBuffer;
   if (wait_ == Wait::kLinger) {
     return Read();  // Over what came before: nobody looks at it.
+  }
+  if (parser_ && !is_writing_) {
+    progress_at_ = core_.Now();
   }
   if (tls_ == nullptr) {
     in_end_ += size;
@@ -231,15 +243,17 @@ bool Connection::MayParse() const {
 
 // Goes as far as possible: parses, dispatches, writes, reads.
 void Connection::Advance() {
-  while (MayParse() && ParseOne()) {
+  // A large body goes out first, or the next answer would get between it and its head.
+  do {
     if (out_.size() > kGather || !tail_.empty()) {
       Flush();
     }
-  }
+  } while (MayParse() && ParseOne());
   if (out_.empty() || is_writing_ || is_closed_) {
     SendAndRead();
   } else if (!std::exchange(is_due_, true)) {
     core_.SendSoon(shared_from_this());
+    CountMemory();
   }
 }
 
@@ -265,6 +279,7 @@ void Connection::SendAndRead() {
     return Close();  // In the middle of a request.
   }
   Read();
+  CountMemory();
 }
 
 // Returns false when more bytes are needed.
@@ -306,43 +321,59 @@ void Connection::Flush() {
   if (is_writing_ || is_closed_) {
     return;
   }
-  if (tls_ != nullptr) {
-    Encrypt();
+  if (WriteAll()) {
+    FreeOutput();
+    if (is_closing_ && !is_settled_ && source_ == nullptr) {
+      Linger();
+    }
+  } else if (!is_closed_) {
+    is_writing_ = true;
+    SetWait(Wait::kWrite);
+    socket_.async_wait(TcpSocket::wait_write,
+                       [self = shared_from_this()](const boost::system::error_code& failed) {
+                         self->OnWritable(failed);
+                       });
+    AskForTurn();
   }
-  const std::size_t total = out_.size() + tail_.size();
-  if (total > 0) {
-    const std::size_t from_out = std::min(written_, out_.size());
-    const std::array<asio::const_buffer, 2> buffers = {asio::buffer(out_) + from_out,
-                                                       asio::buffer(tail_) + (written_ - from_out)};
+  CountMemory();
+}
+
+// Returns false if the kernel takes no more for now, or the connection has closed.
+bool Connection::WriteAll() {
+  do {
+    if (tls_ != nullptr) {
+      Encrypt();
+    }
+    const std::array<asio::const_buffer, 2> buffers = {
+        asio::buffer(out_) + out_sent_,
+        tls_ == nullptr ? asio::buffer(std::as_const(tail_)) + tail_sent_ : asio::const_buffer()};
+    const std::size_t due = buffers[0].size() + buffers[1].size();
+    if (due == 0) {
+      break;
+    }
     boost::system::error_code error;
     // One buffer goes out with send(), which costs less than sendmsg().
-    written_ +=
-        tail_.empty() ? socket_.write_some(buffers[0], error) : socket_.write_some(buffers, error);
+    const std::size_t sent = buffers[1].size() == 0 ? socket_.write_some(buffers[0], error)
+                                                    : socket_.write_some(buffers, error);
     if (error && error != asio::error::would_block && error != asio::error::try_again) {
-      return Close();
+      Close();
+      return false;
     }
-    if (written_ < total) {
-      is_writing_ = true;
-      SetWait(Wait::kWrite);
-      CountUnsent();
-      if (is_closed_) {
-        return;  // It was the slowest.
-      }
-      socket_.async_wait(TcpSocket::wait_write,
-                         [self = shared_from_this()](const boost::system::error_code& failed) {
-                           self->OnWritable(failed);
-                         });
-      return;
+    const std::size_t of_out = std::min(sent, buffers[0].size());
+    out_sent_ += of_out;
+    tail_sent_ += sent - of_out;
+    if (sent < due) {
+      return false;
     }
-    out_.clear();
-    tail_ = std::string();
-    written_ = 0;
-    is_encrypted_ = false;
-    CountUnsent();
-  }
-  if (is_closing_ && !is_settled_ && source_ == nullptr) {
-    Linger();
-  }
+  } while (tail_sent_ < tail_.size());
+  return true;
+}
+
+void Connection::FreeOutput() {
+  out_.capacity() > kFirstBuffer ? FreeBuffer(out_) : out_.clear();
+  FreeBuffer(tail_);
+  out_sent_ = tail_sent_ = 0;
+  is_encrypted_ = false;
 }
 
 void Connection::OnWritable(const boost::system::error_code& error) {

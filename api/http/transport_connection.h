@@ -26,7 +26,10 @@ namespace api {
 class Exchange final : public AnswerSink, public std::enable_shared_from_this<Exchange> {
  public:
   Exchange(std::shared_ptr<TransportCore> core, std::weak_ptr<Connection> connection,
-           std::shared_ptr<Request> request);
+           std::shared_ptr<Request> request, std::size_t bytes);
+  ~Exchange() override { core_->CountRequest(bytes_, 0); }
+  Exchange(const Exchange&) = delete;
+  Exchange& operator=(const Exchange&) = delete;
 
   void Answer(Response response) override { Deliver(std::move(response)); }
   void Abandon() override { Deliver(std::nullopt); }
@@ -41,6 +44,7 @@ class Exchange final : public AnswerSink, public std::enable_shared_from_this<Ex
   std::shared_ptr<TransportCore> core_;
   std::weak_ptr<Connection> connection_;
   std::shared_ptr<Request> request_;
+  const std::size_t bytes_;  // The request counts this much in the budget.
   std::atomic<bool> gone_{false};
 };
 
@@ -59,6 +63,8 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   void SendDue();
   // Sends the next piece of its stream. TransportCore::PumpSoon calls it.
   void Pump();
+  // Starts the read that was left for TransportCore::ReadSoon.
+  void ReadInTurn();
   // Closes what has waited too long. Called about once a second.
   void OnTick(engine::Duration now);
   // Closes after a grace period when idle, else after the answer in flight.
@@ -66,12 +72,9 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   // The transport is gone: no callback follows.
   void Abort();
   bool is_settled() const { return is_settled_; }
-  // Bytes of answers that wait for the client to take others.
-  std::size_t unsent() const { return unsent_; }
-  // When it is closed unless something happens; while it writes, the earlier the longer the client
-  // has taken nothing.
-  engine::Duration waits_until() const { return wait_until_; }
-  // Closes: its client is slow, and the memory is wanted.
+  // Returns its bytes in the budget, times the seconds since its client last sent or took any.
+  double Burden(engine::Duration now) const;
+  // Frees those bytes: it refuses the request that is arriving, or else closes.
   void CutOff();
 
  private:
@@ -86,12 +89,13 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   bool MayParse() const;
   bool ParseOne();
   void Flush();
+  bool WriteAll();
+  void FreeOutput();
   void OnWritable(const boost::system::error_code& error);
   void BeginStream(std::shared_ptr<BodySource> source);
   void EndStream();
   void AskForTurn();
   void Linger();
-  void CountUnsent();
   void Close();
   void SetWait(Wait wait);
   engine::Duration IdleTimeout() const;
@@ -102,6 +106,8 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   void FinishExchange();
   void Unpark();
   void Render(const Request& request, Response response);
+  // transport_memory.cc. It may cut off any connection, this one too.
+  void CountMemory();
   // transport_tls.cc.
   bool Decrypt(std::size_t size);
   void Encrypt();
@@ -113,7 +119,7 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   std::string remote_address_;
   const std::unique_ptr<TlsSession> tls_;
   bool is_secure_ = false;     // The handshake is done.
-  bool is_encrypted_ = false;  // `out_` holds bytes as they go over the wire.
+  bool is_encrypted_ = false;  // `out_` holds bytes as they go over the wire, unlike `tail_`.
   bool has_said_end_ = false;  // The peer has announced its last byte.
 
   std::string in_;  // Bytes read are those from `in_begin_` to `in_end_`.
@@ -136,14 +142,20 @@ class Connection final : public std::enable_shared_from_this<Connection> {
   // Pump will be called. The source's thread sets it too, and may outlive the connection.
   std::shared_ptr<std::atomic<bool>> has_turn_;
 
-  std::string out_;          // Heads and small bodies on their way out.
-  std::string tail_;         // A large body, sent after `out_` without a copy.
-  std::size_t written_ = 0;  // Of both together.
-  std::size_t unsent_ = 0;   // What the core knows of.
+  std::string out_;   // Heads and small bodies on their way out.
+  std::string tail_;  // A large body, sent after `out_` without a copy.
+  std::size_t out_sent_ = 0;
+  std::size_t tail_sent_ = 0;  // With TLS, this much has moved to `out_`.
+
+  // The core knows of these two.
+  std::size_t unsent_ = 0;
+  std::size_t buffer_bytes_ = 0;
+  engine::Duration progress_at_{};  // When a request or an answer last moved on.
 
   Wait wait_ = Wait::kIdle;
   engine::Duration wait_until_{};
   bool is_reading_ = false;
+  bool has_read_much_ = false;  // Its next read waits for a turn.
   bool is_writing_ = false;
   bool is_due_ = false;  // The core will call SendDue.
   bool sent_continue_ = false;

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -73,16 +74,29 @@ class TransportCore final : public std::enable_shared_from_this<TransportCore> {
   void SendSoon(std::shared_ptr<Connection> connection);
   // Gives the connection's stream a turn behind the other streams, and behind all requests.
   void PumpSoon(std::weak_ptr<Connection> connection);
-  bool IsFull() const { return parked_.load(std::memory_order_relaxed) >= options_.max_queue; }
+  // Calls ReadInTurn of a connection that sends much, behind the others that do. Returns whether it
+  // must wait for more than one round.
+  bool ReadSoon(std::shared_ptr<Connection> connection);
+  // Whether a new request that counts `bytes` finds no room to wait.
+  bool IsFull(std::size_t bytes) const;
   void CountPark() { parked_.fetch_add(1, std::memory_order_relaxed); }
   void CountUnpark() { parked_.fetch_sub(1, std::memory_order_relaxed); }
   void CountAnswer(bool was_full);
   void CountStream(int change) {
     streams_.fetch_add(static_cast<std::uint64_t>(change), std::memory_order_relaxed);
   }
-  // The answers that a connection's client has not taken were `before` bytes and are `now`. May
-  // close any connection, the caller's too.
-  void CountUnsent(std::size_t before, std::size_t now);
+  // The answers that a connection's client has not taken were `before` bytes and are `now`.
+  void CountUnsent(std::size_t before, std::size_t now) {
+    unsent_.fetch_add(now - before, std::memory_order_relaxed);
+  }
+  // The same for all of its buffers. It may cut off any connection, the caller's too.
+  void CountBuffers(std::size_t before, std::size_t now);
+  // The same for a request. Any thread may call it.
+  void CountRequest(std::size_t before, std::size_t now) {
+    request_bytes_.fetch_add(now - before, std::memory_order_relaxed);
+  }
+  // All connections read into this what nobody will look at.
+  asio::mutable_buffer discarded() { return asio::buffer(discarded_); }
   // The connection has nothing left to answer; `Forget` also frees it.
   void Settled();
   void Forget(const std::shared_ptr<Connection>& connection);
@@ -109,6 +123,7 @@ class TransportCore final : public std::enable_shared_from_this<TransportCore> {
   void RunTasks();
   void SendDue();
   void PumpStreams();
+  void StartReads();
   void Accept(Listener& listener);
   void OnAccept(const Listener& listener, TcpSocket socket);
   void StartTick();
@@ -132,7 +147,10 @@ class TransportCore final : public std::enable_shared_from_this<TransportCore> {
   bool is_send_posted_ = false;
   std::deque<std::weak_ptr<Connection>> to_pump_;
   bool is_pump_posted_ = false;
+  std::deque<std::shared_ptr<Connection>> to_read_;  // StartReads is posted while it has any.
   std::string date_;
+  std::array<char, std::size_t{64} << 10> discarded_ = {};
+  bool is_cutting_off_ = false;
   EarlyHandler early_;  // Empty from Start on.
   std::vector<HeldRequest> held_;
   bool started_early_ = false;  // Used by the thread that calls Start.
@@ -150,6 +168,8 @@ class TransportCore final : public std::enable_shared_from_this<TransportCore> {
   std::atomic<std::uint64_t> requests_{0};
   std::atomic<std::uint64_t> refused_{0};
   std::atomic<std::uint64_t> unsent_{0};
+  std::atomic<std::uint64_t> buffer_bytes_{0};
+  std::atomic<std::uint64_t> request_bytes_{0};
   std::atomic<std::uint64_t> cut_off_{0};
 
   engine::Mutex mutex_;

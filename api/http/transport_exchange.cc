@@ -22,8 +22,13 @@ constexpr std::size_t kSmallBody = std::size_t{16} << 10;
 }  // namespace
 
 Exchange::Exchange(std::shared_ptr<TransportCore> core, std::weak_ptr<Connection> connection,
-                   std::shared_ptr<Request> request)
-    : core_(std::move(core)), connection_(std::move(connection)), request_(std::move(request)) {}
+                   std::shared_ptr<Request> request, std::size_t bytes)
+    : core_(std::move(core)),
+      connection_(std::move(connection)),
+      request_(std::move(request)),
+      bytes_(bytes) {
+  core_->CountRequest(0, bytes_);
+}
 
 void Exchange::Deliver(std::optional<Response> response) {
   if (core_->OnIoThread()) {
@@ -50,9 +55,11 @@ void Connection::Dispatch() {
   parts.id = RequestId(FindHeader(parts, "X-Request-ID"), IdRandom());
   parts.deadline = engine::Deadline::After(core_.options().request_timeout, core_.clock());
   const auto request = std::make_shared<Request>(std::move(parts));
-  exchange_ = std::make_shared<Exchange>(core_.shared_from_this(), weak_from_this(), request);
+  const std::size_t bytes = BytesHeldBy(*request);
+  was_full_ = GUARD_AGAINST("http.max_queue", core_.IsFull(bytes));
+  exchange_ =
+      std::make_shared<Exchange>(core_.shared_from_this(), weak_from_this(), request, bytes);
   is_answered_ = false;
-  was_full_ = GUARD_AGAINST("http.max_queue", core_.IsFull());
   is_dispatching_ = true;
   core_.Dispatch(router_, request, Responder(exchange_), was_full_);
   is_dispatching_ = false;
@@ -71,7 +78,7 @@ void Connection::OnAnswer(const Exchange& exchange, std::optional<Response> resp
   is_answered_ = true;
   answer_ = std::move(response);
   if (is_writing_) {
-    CountUnsent();  // It waits for the answers before it.
+    CountMemory();  // It waits for the answers before it.
   } else if (!is_dispatching_) {
     FinishExchange();
     Advance();
@@ -111,7 +118,7 @@ void Connection::Refuse(Refusal refusal, std::string detail) {
   parts.remote_address = remote_address_;
   parts.id = RequestId(FindHeader(parts, "X-Request-ID"), IdRandom());
   const Request request(std::move(parts));
-  was_full_ = false;
+  was_full_ = refusal == Refusal::kOverloaded;
   keeps_alive_ = false;
   Render(request, router_.Refuse(request, refusal, std::move(detail)));
 }

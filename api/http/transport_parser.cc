@@ -175,6 +175,7 @@ void WireParser::on_request_impl(http::verb, StringView method_name, StringView 
                                  ErrorCode&) {
   parts_.method = ToString(method_name);
   parts_.target = ToString(target);
+  head_bytes_ = target.size();
   is_http_1_0_ = version == 10;
   // The path may still have the prefix of `baseURL`.
   const std::size_t query = parts_.target.find('?');
@@ -189,6 +190,7 @@ void WireParser::on_field_impl(http::field field, StringView name, StringView va
     return;  // A trailer: nothing may slip in behind the checks of the head.
   }
   parts_.headers.push_back({ToString(name), ToString(value)});
+  head_bytes_ += sizeof(HeaderField) + name.size() + value.size();
   if (field == http::field::host) {
     ++hosts_;
   } else if (field == http::field::content_length) {

@@ -47,6 +47,10 @@ class WireParser final : private boost::beast::http::basic_parser<true> {
   bool keeps_alive() const { return keep_alive(); }
   bool is_http_1_0() const { return is_http_1_0_; }
 
+  // The memory that the request has taken so far.
+  std::size_t bytes() const { return head_bytes_ + parts_.body.size(); }
+  std::size_t body_bytes() const { return parts_.body.size(); }
+
   RequestParts TakeParts() { return std::move(parts_); }
 
  private:
@@ -86,6 +90,7 @@ class WireParser final : private boost::beast::http::basic_parser<true> {
   bool expects_continue_ = false;
   bool has_content_length_ = false;
   int hosts_ = 0;
+  std::size_t head_bytes_ = 0;
   std::optional<std::string> transfer_encoding_;
   std::optional<std::string> expectation_;
   // How far the search for the end of the head has come, and where its current line starts.

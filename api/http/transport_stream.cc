@@ -6,6 +6,8 @@
 #include <utility>
 
 #include <boost/asio/post.hpp>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
 
 #include "api/http/transport_connection.h"
 #include "engine/base/guard.h"
@@ -17,8 +19,13 @@ namespace {
 // All streams together get this long, and then the I/O thread looks for requests again.
 constexpr engine::Duration kStreamsTurn = std::chrono::milliseconds(2);
 
+// The kernel would otherwise queue megabytes for a stream whose client reads nothing, and a
+// container's memory limit counts them.
+constexpr int kUnsentInKernel = 64 << 10;
+
 void AppendChunk(std::string_view bytes, std::string& out) {
   std::array<char, 20> digits;
+  out.reserve(out.size() + bytes.size() + digits.size());
   const auto end =
       std::to_chars(digits.data(), digits.data() + digits.size(), bytes.size(), 16).ptr;
   out.append(digits.data(), end);
@@ -32,6 +39,8 @@ void AppendChunk(std::string_view bytes, std::string& out) {
 void Connection::BeginStream(std::shared_ptr<BodySource> source) {
   source_ = std::move(source);
   core_.CountStream(1);
+  setsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_NOTSENT_LOWAT, &kUnsentInKernel,
+             sizeof(kUnsentInKernel));
   SetWait(Wait::kAnswer);
   has_turn_ = std::make_shared<std::atomic<bool>>(false);
   source_->Start(
@@ -53,7 +62,7 @@ void Connection::EndStream() {
 }
 
 void Connection::AskForTurn() {
-  if (source_ != nullptr && !is_writing_ && !has_turn_->exchange(true)) {
+  if (source_ != nullptr && !has_turn_->exchange(true)) {
     core_.PumpSoon(weak_from_this());
   }
 }
@@ -61,8 +70,11 @@ void Connection::AskForTurn() {
 // The source is asked again once the client has taken the piece.
 void Connection::Pump() {
   has_turn_->store(false);
-  if (source_ == nullptr || is_writing_ || is_closed_) {
+  if (source_ == nullptr || is_closed_) {
     return;
+  }
+  if (is_writing_) {
+    return source_->Pause();
   }
   const BodySource::Piece piece = source_->Next();
   if (piece.bytes.empty() && !piece.is_last) {

@@ -8,6 +8,12 @@
 #include "api/http/transport_connection.h"
 
 namespace api {
+namespace {
+
+// A large body is encrypted in slices, so that it is never in memory twice.
+constexpr std::size_t kEncryptedAtOnce = std::size_t{256} << 10;
+
+}  // namespace
 
 // Turns what was just read into what was in it. False: the connection is closed.
 bool Connection::Decrypt(std::size_t size) {
@@ -28,19 +34,21 @@ bool Connection::Decrypt(std::size_t size) {
   return true;
 }
 
-// Turns what is on its way out, if that was not done yet, into the bytes that go; these begin with
-// what the handshake has to say.
+// Puts the next bytes for the wire into `out_`, unless it still has some. They begin with what the
+// handshake has to say.
 void Connection::Encrypt() {
-  if (is_encrypted_) {
+  if (is_encrypted_ && out_sent_ < out_.size()) {
     return;
   }
   if (is_secure_) {
-    tls_->Send(out_);
-    tls_->Send(tail_);
+    const std::string_view slice = std::string_view(tail_).substr(tail_sent_, kEncryptedAtOnce);
+    tls_->Send(is_encrypted_ ? std::string_view() : out_);
+    tls_->Send(slice);
+    tail_sent_ += slice.size();
   }
-  out_ = tls_->TakeBytes();
-  tail_ = std::string();
-  is_encrypted_ = !out_.empty();
+  tls_->TakeBytes().swap(out_);
+  out_sent_ = 0;
+  is_encrypted_ = true;
 }
 
 // Says that nothing follows. What the kernel does not take at once is left unsaid.

@@ -32,8 +32,10 @@ void AddTransport(const TransportStats& stats, Samples& samples) {
                   stats.turned_away);
   samples.Counter("halo_http_requests_total", "Requests answered.", stats.requests);
   samples.Gauge("halo_http_unsent_bytes", "Response bytes not yet sent to clients.", stats.unsent);
+  samples.Gauge("halo_http_held_bytes", "Memory of requests, and of responses not yet sent.",
+                stats.held);
   samples.Counter("halo_http_cut_off_total",
-                  "Connections closed because their clients were too slow.", stats.cut_off);
+                  "Connections closed because --max-client-memory was used up.", stats.cut_off);
   samples.Counter("halo_http_refused_total", "Requests refused because too many were waiting.",
                   stats.refused);
 }

@@ -112,6 +112,7 @@ RawAnswer RawClient::Read(bool head_only) {
   }
   answer.body = buffer_.substr(0, size);
   buffer_.erase(0, size);
+  buffer_.shrink_to_fit();  // Some tests measure what the server in their process keeps.
   answer.status = std::atoi(answer.head.c_str() + answer.head.find(' '));
   return answer;
 }

@@ -11,6 +11,7 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <malloc.h>
 
 #include "api/http/problem.h"
 #include "api/http/transport.h"
@@ -26,6 +27,12 @@ using support::RawClient;
 
 inline bool Eventually(const std::function<bool()>& condition) {
   return support::WaitFor(condition, engine::Deadline::After(std::chrono::seconds(10)));
+}
+
+// Returns the bytes that this process has allocated.
+inline std::size_t HeapBytes() {
+  const struct mallinfo2 heap = mallinfo2();
+  return heap.uordblks + heap.hblkhd;
 }
 
 // Where handlers leave their responders, for the test to answer them from its own thread.

@@ -70,7 +70,7 @@ TEST_F(TransportParkTest, TheSlowestClientMakesRoom) {
   router_.Handle(Method::kGet, "/large", [](const RequestPtr&, Responder responder) {
     responder.Answer(TextResponse(200, std::string(kLarge, 'x')));
   });
-  Start({.max_unsent = kLarge + kLarge / 4});
+  Start({.budget = {2 * kLarge}});
   RawClient slow = Connect();
   slow.Request("GET", "/large");
   ASSERT_TRUE(Eventually([&] { return transport_->stats().unsent > 0; }));
@@ -88,7 +88,7 @@ TEST_F(TransportParkTest, AnAnswerOverTheBoundIsSentWhenItIsTheOnlyOne) {
   router_.Handle(Method::kGet, "/large", [](const RequestPtr&, Responder responder) {
     responder.Answer(TextResponse(200, std::string(kLarge, 'x')));
   });
-  Start({.max_unsent = 1});
+  Start({.budget = {1}});
   RawClient client = Connect();
   client.Request("GET", "/large");
   ASSERT_TRUE(Eventually([&] { return transport_->stats().unsent > 0; }));

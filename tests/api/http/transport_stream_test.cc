@@ -35,10 +35,13 @@ class Source final : public BodySource {
     pieces_.pop_front();
     return piece;
   }
+  void Pause() override { is_paused = true; }
   void End() override {
     engine::MutexLock lock(mutex_);
     is_ending_ = true;
   }
+
+  std::atomic<bool> is_paused = false;
 
   void Put(std::string bytes, bool is_last = false) {
     std::function<void()> wake;
@@ -164,6 +167,7 @@ TEST_F(TransportStreamTest, IsAskedOnlyAsFastAsItsClientTakes) {
   source_->Put("more");
   other.Request("GET", "/hello");
   EXPECT_EQ(other.Read().status, 200);
+  EXPECT_TRUE(Eventually([&] { return source_->is_paused.load(); }));
   EXPECT_LT(source_->asked(), 400) << "what the kernel takes for it is bounded";
   EXPECT_LT(transport_->stats().unsent, std::size_t{1} << 20);
 }

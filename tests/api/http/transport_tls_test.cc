@@ -1,5 +1,6 @@
 #include <fstream>
 #include <iterator>
+#include <list>
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -122,6 +123,24 @@ class TransportTlsTest : public testing::Test {
   std::unique_ptr<Transport> transport_;
   std::string address_;
 };
+
+TEST_F(TransportTlsTest, AnIdleConnectionKeepsNothingOfItsAnswer) {
+  const std::size_t before = HeapBytes();
+  std::list<TlsClient> clients;
+  for (int i = 0; i < 3; ++i) {
+    // The handshake has little time here, so a busy machine may need several.
+    ASSERT_TRUE(Eventually([&] {
+      TlsClient& client = clients.emplace_back(address_, files_.cert_file);
+      const bool has_read = client.Connect() && client.Send(Get("/large")) &&
+                            client.ReadUntil("\r\n\r\n", kLarge).size() > kLarge;
+      if (!has_read) {
+        clients.pop_back();
+      }
+      return has_read;
+    }));
+  }
+  EXPECT_TRUE(Eventually([&] { return HeapBytes() < before + kLarge / 2; }));
+}
 
 TEST_F(TransportTlsTest, RequestsAreAnsweredOneAfterTheOther) {
   TlsClient client(address_, files_.cert_file);
