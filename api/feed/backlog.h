@@ -12,6 +12,7 @@
 
 #include "api/dispatch/recent.h"
 #include "engine/journal.h"
+#include "engine/runtime/page_cache.h"
 
 namespace api {
 
@@ -37,22 +38,40 @@ struct BacklogRow {
   FilterVerdict conditions_verdict = {};
 };
 
-// The records that follow after these cursors in their streams, oldest first: by transaction, in it
-// by stream, in that by position. Nothing is left out in between; where it ends may be in the
-// middle of a transaction, since the cursors say where to go on. At most about a megabyte, but one
-// record at least; none: there is nothing new.
-//
-// Fails with kOutOfRange when a stream was compacted past its cursor, with kFailedPrecondition when
-// the cursors are of another history, with kDataLoss when rows are damaged, and as the journal's
-// calls do.
-absl::StatusOr<std::vector<engine::Record>> ReadBacklog(engine::Journal& journal,
-                                                        const engine::Cursors& after,
-                                                        engine::Deadline deadline);
+// Backlogs reads the journal for all watches of a server, and keeps the pages so that they share
+// each read. `history` must differ once the store's history has changed, as Recent::generation
+// does. Thread-safe.
+class Backlogs {
+ public:
+  // The journal must outlive it. It keeps at most `max_bytes`.
+  Backlogs(engine::Journal& journal, std::size_t max_bytes);
 
-// The same, with what each tombstone's key held before it: a look-up for each.
-absl::StatusOr<std::vector<BacklogRow>> ReadBacklogWithStates(engine::Journal& journal,
-                                                              const engine::Cursors& after,
-                                                              engine::Deadline deadline);
+  // Returns the records that follow these cursors, oldest first: by transaction, then by stream,
+  // then by position. It leaves none out, but may end in the middle of a transaction. It returns
+  // about a megabyte at most, and nothing only if there is nothing new.
+  //
+  // Fails with kOutOfRange when a stream was compacted past its cursor, with kFailedPrecondition
+  // when the cursors are of another history, with kDataLoss when rows are damaged, and as the
+  // journal's calls do.
+  absl::StatusOr<std::vector<engine::Record>> Read(const engine::Cursors& after,
+                                                   std::uint64_t history,
+                                                   engine::Deadline deadline);
+  // Does the same, and looks up what each tombstone's key held before it if `with_states` is set.
+  absl::StatusOr<std::vector<BacklogRow>> ReadRows(const engine::Cursors& after, bool with_states,
+                                                   std::uint64_t history,
+                                                   engine::Deadline deadline);
+  // Returns one record, and does not check it. Fails with kOutOfRange if compaction has removed it.
+  absl::StatusOr<engine::Record> RecordAt(engine::StreamId stream, engine::Position position,
+                                          std::uint64_t history, engine::Deadline deadline);
+
+ private:
+  absl::StatusOr<std::vector<engine::Record>> ReadPart(engine::StreamCursor after,
+                                                       engine::Position end, std::uint64_t history,
+                                                       engine::Deadline deadline);
+
+  engine::Journal& journal_;
+  engine::PageCache pages_;
+};
 
 // Returns where a stream ended before transaction `tx`. Fails with kOutOfRange if compaction has
 // passed that point, and as the journal's calls do.

@@ -8,30 +8,40 @@ Feed::PlacePtr Feed::TakeWatch(std::string_view tenant) {
   return GUARD("watch.bounded", false) ? watches_.Take(tenant) : watches_.TryTake(tenant);
 }
 
-Feed::PlacePtr Feed::TakeRead(const WhenFree& when_free, std::string_view tenant) {
-  engine::MutexLock lock(mutex_);
-  if (reads_ >= options_.max_reads) {
-    if (when_free != nullptr) {
-      waiting_.PushBack({std::string(tenant), when_free});
-    }
-    return nullptr;
-  }
-  ++reads_;
-  return {this, [](Feed* feed) { feed->GiveReadBack(); }};
-}
-
-void Feed::GiveReadBack() {
-  WhenFree when_free;
+void ReadLine::Join(Reader reader) {
   {
     engine::MutexLock lock(mutex_);
-    --reads_;
-    while (when_free == nullptr && !waiting_.empty()) {
-      when_free = waiting_.Pop()->when_free.lock();
+    waiting_.PushBack(std::move(reader));
+  }
+  Serve();
+}
+
+bool ReadLine::HasWaiting() const {
+  engine::MutexLock lock(mutex_);
+  return !waiting_.empty();
+}
+
+void ReadLine::Serve() {
+  std::optional<Reader> next;
+  std::shared_ptr<void> owner;
+  {
+    engine::MutexLock lock(mutex_);
+    while (owner == nullptr && free_ > 0 && !waiting_.empty()) {
+      next = waiting_.Pop();
+      owner = next->owner.lock();
     }
+    if (owner == nullptr) {
+      return;
+    }
+    --free_;
   }
-  if (when_free != nullptr) {
-    (*when_free)();
-  }
+  next->read({this, [this](void* /*line*/) {
+                {
+                  engine::MutexLock lock(mutex_);
+                  ++free_;
+                }
+                Serve();
+              }});
 }
 
 }  // namespace api

@@ -7,7 +7,6 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/feed/backlog.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/resources/image.h"
@@ -107,7 +106,7 @@ absl::Status KeyHistory::ReadNewer() {
     return Append(recent->record);
   }
   ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,
-                   ReadBacklog(store_.journal(), {high_}, HistoryReadDeadline()));
+                   backlogs_.Read({high_}, store_.recent().generation(), HistoryReadDeadline()));
   for (const engine::Record& row : rows) {
     RETURN_IF_ERROR(Append(row));
   }

@@ -19,6 +19,7 @@
 #include <absl/status/statusor.h>
 
 #include "api/dispatch/store.h"
+#include "api/feed/backlog.h"
 #include "projections/resources/entry.h"
 #include "projections/statuses/entry.h"
 
@@ -37,7 +38,8 @@ struct KeyState {
 class KeyHistory {
  public:
   // `stream` is `resources` or `statuses`. The keys of single adapters are not indexed.
-  KeyHistory(Store& store, engine::StreamId stream) : store_(store), stream_(stream) {}
+  KeyHistory(Store& store, Backlogs& backlogs, engine::StreamId stream)
+      : store_(store), backlogs_(backlogs), stream_(stream) {}
 
   // Forgets everything, so that the next Cover starts from its view.
   void Clear();
@@ -46,7 +48,7 @@ class KeyHistory {
 
   // Extends the index until it knows the states from transaction `first` to `view`, or as many as
   // compaction has left. Returns false if `turn` passed before that; the next call goes on.
-  // Fails as ReadBacklog does. REQUIRES: the stream is healthy, and views never get older.
+  // Fails as Backlogs::Read does. REQUIRES: the stream is healthy, and views never get older.
   absl::StatusOr<bool> Cover(const engine::View& view, engine::Tx first, engine::Deadline turn);
 
   // Keeps a covered record of the stream, so that StateAt need not read it again. Fails with
@@ -78,6 +80,7 @@ class KeyHistory {
   absl::StatusOr<KeyState> Remember(const engine::Record& row, bool is_renewed = false);
 
   Store& store_;
+  Backlogs& backlogs_;
   const engine::StreamId stream_;
   std::shared_ptr<const engine::ProjectionImage> image_;  // It lies between low() and `high_`.
   engine::StreamCursor high_;

@@ -9,7 +9,6 @@
 #include "engine/base/status_macros.h"
 #include "projections/statuses/renewal.h"
 #include "projections/statuses/state.h"
-#include "projections/stream_rows.h"
 
 namespace api {
 namespace {
@@ -117,11 +116,13 @@ std::optional<BacklogRow> RowFromMemory(Store& store, const RecentPtr& recent) {
 }
 
 // A renewed record was live when its renewal came, so compaction keeps it until it passes that.
-absl::Status ReadRenewed(Store& store, std::vector<BacklogRow>& rows, engine::Deadline deadline) {
+absl::Status ReadRenewed(Store& store, Backlogs& backlogs, std::vector<BacklogRow>& rows,
+                         engine::Deadline deadline) {
   if (std::ranges::none_of(rows, projections::IsRenewal, &BacklogRow::record)) {
     return absl::OkStatus();
   }
   engine::Journal& journal = store.journal();
+  const std::uint64_t history = store.recent().generation();
   const engine::ViewPtr view = store.main().Last();
   const StatusesImage* image = StatusesOfSameHistory(*view, journal, deadline);
   std::map<engine::Position, engine::Record> fetched;
@@ -129,7 +130,7 @@ absl::Status ReadRenewed(Store& store, std::vector<BacklogRow>& rows, engine::De
   const auto read = [&](engine::Position position) -> absl::StatusOr<engine::Record> {
     if (!fetched.contains(position)) {
       ASSIGN_OR_RETURN(fetched[position],
-                       projections::ReadRowAt(journal, StatusesImage::kStream, position, deadline));
+                       backlogs.RecordAt(StatusesImage::kStream, position, history, deadline));
       bytes += fetched[position].payload.size();
     }
     return fetched[position];

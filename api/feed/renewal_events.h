@@ -21,9 +21,10 @@ namespace api {
 // Returns nothing if `recent` renews a record that is no longer in memory. Never blocks.
 std::optional<BacklogRow> RowFromMemory(Store& store, const RecentPtr& recent);
 
-// Sets `renewed` in rows that ReadBacklog has just read. It drops the last rows if they need too
-// much of the journal. Blocks, and fails as ReadBacklog does.
-absl::Status ReadRenewed(Store& store, std::vector<BacklogRow>& rows, engine::Deadline deadline);
+// Sets `renewed` in rows that `backlogs` has just read. It drops the last rows if they need too
+// much of the journal. Blocks, and fails as Backlogs::Read does.
+absl::Status ReadRenewed(Store& store, Backlogs& backlogs, std::vector<BacklogRow>& rows,
+                         engine::Deadline deadline);
 
 // Returns the cursor, or the one before the renewal between whose events it stands.
 HistoryCursor BeforeOpenRenewal(HistoryCursor cursor);

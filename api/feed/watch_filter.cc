@@ -36,8 +36,9 @@ engine::Tx TransactionBefore(engine::Tx tx) {
 }  // namespace
 
 struct FilterThread::Histories {
-  explicit Histories(Store& store)
-      : resources(store, schemas::kResourcesStream), conditions(store, schemas::kStatusesStream) {}
+  explicit Histories(Feed& feed)
+      : resources(feed.store(), feed.backlogs(), schemas::kResourcesStream),
+        conditions(feed.store(), feed.backlogs(), schemas::kStatusesStream) {}
 
   KeyHistory resources;
   KeyHistory conditions;
@@ -72,7 +73,7 @@ absl::Status WatchFilter::Sift(const engine::Cursors& from, std::vector<BacklogR
   Store& store = thread_.feed_.store();
   histories_ = thread_.histories_.lock();
   if (histories_ == nullptr) {
-    histories_ = std::make_shared<FilterThread::Histories>(store);
+    histories_ = std::make_shared<FilterThread::Histories>(thread_.feed_);
     thread_.histories_ = histories_;
   }
   const std::uint64_t generation = store.recent().generation();

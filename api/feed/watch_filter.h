@@ -66,7 +66,7 @@ class WatchFilter {
   FilterThread& thread() const { return thread_; }
 
   // Gives a verdict to as many of the first rows as one turn allows, which may be none. The rows
-  // follow `from`. Runs on thread() and blocks on the store. Fails as ReadBacklog does, and with
+  // follow `from`. Runs on thread() and blocks on the store. Fails as Backlogs::Read does, and with
   // kOutOfRange if the rows lie too far back or the search is ambiguous for one. REQUIRES: the
   // first row is in the view.
   absl::Status Sift(const engine::Cursors& from, std::vector<BacklogRow>& rows);

@@ -21,24 +21,17 @@ constexpr std::size_t kPieceBytes = std::size_t{64} << 10;
 constexpr int kPieceRows = 1000;
 // A filter gets this much of the records in memory at once.
 constexpr std::size_t kGatherBytes = std::size_t{1} << 20;
+constexpr std::size_t kGatherRows = 128;
 constexpr engine::Duration kReadTimeout = std::chrono::seconds(10);
 // After a read that brought nothing, or failed.
 constexpr engine::Duration kReadPause = std::chrono::seconds(1);
 
-absl::StatusOr<std::vector<BacklogRow>> ReadRows(Store& store, const engine::Cursors& after,
+absl::StatusOr<std::vector<BacklogRow>> ReadRows(Feed& feed, const engine::Cursors& after,
                                                  bool with_states) {
   const engine::Deadline deadline = engine::Deadline::After(kReadTimeout);
-  std::vector<BacklogRow> rows;
-  if (with_states) {
-    ASSIGN_OR_RETURN(rows, ReadBacklogWithStates(store.journal(), after, deadline));
-  } else {
-    ASSIGN_OR_RETURN(auto records, ReadBacklog(store.journal(), after, deadline));
-    rows.reserve(records.size());
-    for (engine::Record& record : records) {
-      rows.push_back({std::move(record), {}});
-    }
-  }
-  RETURN_IF_ERROR(ReadRenewed(store, rows, deadline));
+  const std::uint64_t history = feed.store().recent().generation();
+  ASSIGN_OR_RETURN(auto rows, feed.backlogs().ReadRows(after, with_states, history, deadline));
+  RETURN_IF_ERROR(ReadRenewed(feed.store(), feed.backlogs(), rows, deadline));
   return rows;
 }
 
@@ -60,10 +53,6 @@ WatchStream::~WatchStream() {
 
 void WatchStream::Start(std::function<void()> wake) {
   wake_ = std::move(wake);
-  when_free_ = std::make_shared<const std::function<void()>>([turn = has_turn_, wake = wake_] {
-    turn->store(true);
-    wake();
-  });
   subscription_ = feed_.store().recent().Subscribe(wake_);
 }
 
@@ -93,6 +82,28 @@ BodySource::Piece WatchStream::Next() {
   asked_at_ = now;
   piece.is_last = has_ended_;
   return piece;
+}
+
+// While no other watch waits for its place, a client that is merely slow needs no second read.
+void WatchStream::Pause() {
+  const bool is_wanted = feed_.line(audience_.filter != nullptr).HasWaiting();
+  std::optional<absl::StatusOr<Batch>> read;
+  {
+    engine::MutexLock lock(mutex_);
+    if (read_ && read_->ok() && (is_wanted || (*read_)->place == nullptr)) {
+      read.swap(read_);
+      is_reading_ = false;
+    }
+  }
+  if (is_wanted || read_place_ == nullptr) {
+    DropBacklog();
+  }
+}
+
+// The cursor stands before these rows, so the watch can get them again.
+void WatchStream::DropBacklog() {
+  backlog_.clear();
+  read_place_.reset();
 }
 
 // The check comes last, so its view has every revocation that was committed before these records.
@@ -128,13 +139,16 @@ void WatchStream::Fill(engine::Duration now, std::string& out) {
       const bool needs_verdict = audience_.filter != nullptr && !backlog_.front().verdict;
       if ((audience_.has_session || needs_verdict) &&
           backlog_.front().record.tx > feed_.store().main().Last()->tx) {
-        return;  // The next view wakes the watch.
+        return DropBacklog();  // The next view wakes the watch.
       }
       if (needs_verdict) {
         return SiftLater();
       }
       const BacklogRow row = std::move(backlog_.front());
       backlog_.pop_front();
+      if (backlog_.empty()) {
+        read_place_.reset();
+      }
       Pass(row, out);
     } else if (!Follow(now, out)) {
       return;
@@ -183,30 +197,25 @@ void WatchStream::ReadBacklogLater(engine::Duration now) {
   if (now < read_again_at_) {
     return;
   }
-  // Whose turn it was may not have taken it: so it is tried now and then, too.
-  const bool is_in_line = is_waiting_ && !has_turn_->exchange(false);
-  if (is_in_line && now - waits_since_ < kReadPause) {
-    return;
-  }
-  Feed::PlacePtr place = feed_.TakeRead(is_in_line ? nullptr : when_free_, audience_.tenant_name);
-  is_waiting_ = place == nullptr;
-  waits_since_ = now;
-  if (is_waiting_) {
-    return;
-  }
+  is_reading_ = true;
+  is_sifting_ = false;
+  generation_ = feed_.store().recent().generation();
+  feed_.line(audience_.filter != nullptr)
+      .Join({audience_.tenant_name, weak_from_this(),
+             std::bind_front(&WatchStream::ReadOnWorker, this, cursor_.streams)});
+}
+
+// Any thread may call this.
+void WatchStream::ReadOnWorker(const engine::Cursors& after, Feed::PlacePtr place) {
   feed_.counters().reads.fetch_add(1);
-  const std::uint64_t generation = feed_.store().recent().generation();
-  const bool is_scoped = static_cast<bool>(audience_.sees);
-  const Work sort = GUARD("watch.apart", false) ? Work::kShort : Work::kLong;
-  auto read = [self = shared_from_this(), place = std::move(place), is_scoped,
-               after = cursor_.streams, wake = wake_]() mutable {
-    self->HandBack(ReadRows(self->feed_.store(), after, is_scoped));
-    place.reset();
-    wake();
+  auto read = [self = shared_from_this(), place = std::move(place), after]() mutable {
+    auto rows = ReadRows(self->feed_, after, static_cast<bool>(self->audience_.sees));
+    self->HandBack(rows.ok() ? absl::StatusOr<Batch>(Batch{*std::move(rows), std::move(place)})
+                             : rows.status());
   };
-  is_reading_ = feed_.workers().Run(std::move(read), sort, audience_.tenant_name);
-  if (is_reading_) {
-    generation_ = generation;
+  const Work sort = GUARD("watch.apart", false) ? Work::kShort : Work::kLong;
+  if (!feed_.workers().Run(std::move(read), sort, audience_.tenant_name)) {
+    HandBack(absl::ResourceExhaustedError("the workers' queue is full"));
   }
 }
 
@@ -226,8 +235,8 @@ bool WatchStream::TakeRecent(const RecentPtr& next, std::string& out) {
 // Queues `next` and the records in memory that follow it.
 void WatchStream::Gather(RecentPtr next) {
   engine::Cursors at = cursor_.streams;
-  for (std::size_t bytes = 0; next != nullptr && bytes < kGatherBytes &&
-                              backlog_.size() < static_cast<std::size_t>(kPieceRows);) {
+  for (std::size_t bytes = 0;
+       next != nullptr && bytes < kGatherBytes && backlog_.size() < kGatherRows;) {
     const engine::Record& record = next->record;
     std::optional<BacklogRow> row = RowFromMemory(feed_.store(), next);
     if (!row) {
@@ -240,24 +249,29 @@ void WatchStream::Gather(RecentPtr next) {
   }
 }
 
-// If the filter fails or cannot run, the rows are dropped and read again from the cursor.
+// If the filter fails, cannot run or judges no row in its turn, the rows are dropped and read again
+// from the cursor. So a filter that must first index much of the journal keeps no place meanwhile.
 void WatchStream::SiftLater() {
-  Rows rows(std::make_move_iterator(backlog_.begin()), std::make_move_iterator(backlog_.end()));
-  backlog_.clear();
+  Batch batch{{std::make_move_iterator(backlog_.begin()), std::make_move_iterator(backlog_.end())},
+              std::move(read_place_)};
+  DropBacklog();
   is_reading_ = audience_.filter->thread().Run(
-      [weak = weak_from_this(), rows = std::move(rows), from = cursor_.streams]() mutable {
+      [weak = weak_from_this(), batch = std::move(batch), from = cursor_.streams]() mutable {
         if (const auto self = weak.lock()) {
-          const absl::Status status = self->audience_.filter->Sift(from, rows);
-          self->HandBack(status.ok() ? absl::StatusOr<Rows>(std::move(rows)) : status);
-          self->wake_();
+          const absl::Status status = self->audience_.filter->Sift(from, batch.rows);
+          self->HandBack(status.ok() ? absl::StatusOr<Batch>(std::move(batch)) : status);
         }
       },
       audience_.tenant_name);
+  is_sifting_ = is_reading_;
 }
 
-void WatchStream::HandBack(absl::StatusOr<Rows> rows) {
-  engine::MutexLock lock(mutex_);
-  read_ = std::move(rows);
+void WatchStream::HandBack(absl::StatusOr<Batch> batch) {
+  {
+    engine::MutexLock lock(mutex_);
+    read_ = std::move(batch);
+  }
+  wake_();
 }
 
 void WatchStream::Pass(const BacklogRow& row, std::string& out) {
@@ -300,7 +314,7 @@ void WatchStream::PassRenewal(const BacklogRow& row, std::string& out) {
 }
 
 void WatchStream::TakeBacklog(engine::Duration now, std::string& out) {
-  std::optional<absl::StatusOr<Rows>> read;
+  std::optional<absl::StatusOr<Batch>> read;
   {
     engine::MutexLock lock(mutex_);
     read.swap(read_);
@@ -310,10 +324,13 @@ void WatchStream::TakeBacklog(engine::Duration now, std::string& out) {
   }
   is_reading_ = false;
   if (read->ok()) {
-    if ((*read)->empty()) {
+    std::vector<BacklogRow>& rows = (*read)->rows;
+    if (rows.empty()) {
       read_again_at_ = now + kReadPause;
+    } else if (!is_sifting_ || rows.front().verdict) {
+      std::ranges::move(rows, std::back_inserter(backlog_));
+      read_place_ = std::move((*read)->place);
     }
-    std::ranges::move(**read, std::back_inserter(backlog_));
     return;
   }
   const absl::Status& why = read->status();
@@ -381,7 +398,7 @@ void WatchStream::AppendId(std::string& out) {
 
 void WatchStream::Finish(std::string_view event, std::string_view reason, std::string& out) {
   has_ended_ = true;
-  backlog_.clear();
+  DropBacklog();
   AppendId(out);
   out += "event: ";
   out += event;

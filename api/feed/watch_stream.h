@@ -2,12 +2,12 @@
 //
 // It has a position, and no queue: what comes next is taken from memory (api/dispatch/recent.h)
 // when the client has taken what came before, or, where that does not reach back to it, from the
-// journal by a worker, a megabyte at a time. Every record is checked to follow the one before it
-// by position and digest, whichever way it came, so none is skipped, doubled or of another history.
+// journal by a worker, a megabyte at a time. It gives that up when its client stalls. Every record
+// is checked to follow the one before it by position and digest, whichever way it came, so none is
+// skipped, doubled or of another history.
 
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -55,20 +55,27 @@ class WatchStream final : public BodySource, public std::enable_shared_from_this
 
   void Start(std::function<void()> wake) override;
   Piece Next() override;
+  void Pause() override;
   void End() override { is_ending_ = true; }
 
  private:
-  using Rows = std::vector<BacklogRow>;
+  // Rows from the journal come with their place in the ReadLine.
+  struct Batch {
+    std::vector<BacklogRow> rows;
+    Feed::PlacePtr place;
+  };
 
   void FillIfAdmitted(engine::Duration now, std::string& out);
   void Fill(engine::Duration now, std::string& out);
   bool Follow(engine::Duration now, std::string& out);
   void TakeBacklog(engine::Duration now, std::string& out);
   void ReadBacklogLater(engine::Duration now);
+  void ReadOnWorker(const engine::Cursors& after, Feed::PlacePtr place);
+  void DropBacklog();
   bool TakeRecent(const RecentPtr& next, std::string& out);
   void Gather(RecentPtr next);
   void SiftLater();
-  void HandBack(absl::StatusOr<Rows> rows);
+  void HandBack(absl::StatusOr<Batch> batch);
   void Pass(const BacklogRow& row, std::string& out);
   void PassRenewal(const BacklogRow& row, std::string& out);
   bool Advance(const engine::Record& record, std::string& out);
@@ -87,16 +94,14 @@ class WatchStream final : public BodySource, public std::enable_shared_from_this
   HistoryCursor cursor_;
   std::uint64_t generation_;  // Of the recent records, when the history was last compared.
   std::deque<BacklogRow> backlog_;
+  Feed::PlacePtr read_place_;  // It is set while `backlog_` has rows from the journal.
   std::uint64_t subscription_ = 0;
   std::function<void()> wake_;
-  Feed::WhenFree when_free_;
   bool has_begun_ = false;
-  bool is_live_ = false;  // Was, at least once, where the view is.
-  bool is_reading_ = false;
-  bool is_waiting_ = false;  // For a place to read, since then.
-  engine::Duration waits_since_{};
-  const std::shared_ptr<std::atomic<bool>> has_turn_ = std::make_shared<std::atomic<bool>>(false);
-  bool is_ending_ = false;  // The server goes down.
+  bool is_live_ = false;     // Was, at least once, where the view is.
+  bool is_reading_ = false;  // Another thread will hand back a batch.
+  bool is_sifting_ = false;  // That batch is the filter's.
+  bool is_ending_ = false;   // The server goes down.
   bool has_ended_ = false;
   bool is_id_sent_ = false;           // The client has the cursor.
   engine::Duration asked_at_{};       // When Next was last called.
@@ -104,7 +109,7 @@ class WatchStream final : public BodySource, public std::enable_shared_from_this
   engine::Duration heartbeat_at_{};
 
   engine::Mutex mutex_;
-  std::optional<absl::StatusOr<Rows>> read_ ABSL_GUARDED_BY(mutex_);
+  std::optional<absl::StatusOr<Batch>> read_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace api

@@ -28,7 +28,7 @@ class BacklogTest : public testing::Test {
     }
   }
   absl::StatusOr<std::vector<engine::Record>> Read(const engine::Cursors& after) {
-    return ReadBacklog(journal_, after, support::Soon());
+    return backlogs_.Read(after, history_, support::Soon());
   }
   static void ExpectInOrder(const std::vector<engine::Record>& rows) {
     for (std::size_t i = 1; i < rows.size(); ++i) {
@@ -42,6 +42,8 @@ class BacklogTest : public testing::Test {
   const std::unique_ptr<engine::Engine> engine_ = engine::memory::Open(schemas::Streams());
   support::HookedJournal journal_{engine_->journal()};
   Writer writer_{journal_};
+  Backlogs backlogs_{journal_, std::size_t{32} << 20};
+  std::uint64_t history_ = 0;
 };
 
 TEST_F(BacklogTest, GivesEveryRecordOnceByTransactionHoweverOftenItHasToAsk) {
@@ -75,6 +77,7 @@ TEST_F(BacklogTest, WhatIsWrittenMeanwhileIsLeftForTheNextTime) {
     if (++calls == 1) {  // The first stream has been read, the second one has not.
       Writer(engine_->journal()).Write(1, 0);
       writer_.Write(0, 1);
+      EXPECT_EQ(Read({Start().back()})->size(), 2U) << "another watch reads a longer page";
     }
   };
   engine::Cursors cursors = Start();
@@ -95,6 +98,17 @@ TEST_F(BacklogTest, IsNotMoreThanAMegabyteAndARecord) {
   ASSERT_OK_AND_ASSIGN(const auto rows, Read({{schemas::kResourcesStream, {}, {}}}));
   EXPECT_LE(rows.size(), 12u);
   EXPECT_GE(rows.size(), 10u);
+}
+
+TEST_F(BacklogTest, PagesAreSharedOnlyWithinOneHistory) {
+  writer_.Write(0, 10);
+  ASSERT_OK(Read(Start()));
+  ASSERT_OK(Read(Start()));
+  ASSERT_OK(backlogs_.RecordAt(schemas::kResourcesStream, Position{3}, history_, support::Soon()));
+  EXPECT_EQ(journal_.rows_read(), 10U);
+  ++history_;
+  ASSERT_OK(Read(Start()));
+  EXPECT_EQ(journal_.rows_read(), 20U);
 }
 
 TEST_F(BacklogTest, NothingNewIsNothing) {
@@ -118,6 +132,8 @@ TEST_F(BacklogTest, AnotherHistoryIsGone) {
   writer_.Write(0, 2);
   const engine::Cursors other = {{schemas::kResourcesStream, Position{1}, engine::Digest{1}}};
   EXPECT_THAT(Read(other), StatusIs(absl::StatusCode::kFailedPrecondition));
+  const engine::Cursors at_end = {{schemas::kResourcesStream, Position{2}, engine::Digest{1}}};
+  EXPECT_THAT(Read(at_end), StatusIs(absl::StatusCode::kFailedPrecondition));
   const engine::Cursors ahead = {{schemas::kResourcesStream, Position{9}, engine::Digest{1}}};
   EXPECT_THAT(Read(ahead), StatusIs(absl::StatusCode::kFailedPrecondition));
 }

@@ -112,9 +112,9 @@ TEST(WatchEventTest, WhatIsGoneIsKnownByWhatItWas) {
   write(second, gone, engine::kTombstone);
   look();
   EXPECT_EQ(recent_before(3), state) << "it came and went between two views";
-  ASSERT_OK_AND_ASSIGN(const auto rows, ReadBacklogWithStates(engine.journal(),
-                                                              {{schemas::kResourcesStream, {}, {}}},
-                                                              support::Soon()));
+  ASSERT_OK_AND_ASSIGN(const auto rows,
+                       half.feed().backlogs().ReadRows({{schemas::kResourcesStream, {}, {}}},
+                                                       /*with_states=*/true, 0, support::Soon()));
   ASSERT_EQ(rows.size(), 4u);
   EXPECT_EQ(rows[1].before.view(), state);
   EXPECT_EQ(rows[3].before.view(), state);

@@ -97,6 +97,44 @@ TEST(WatchStreamTest, ABacklogTakesNoThreadOfWrites) {
   EXPECT_TRUE(support::WaitFor(has_record, engine::Deadline::After(std::chrono::seconds(5))));
 }
 
+TEST(WatchStreamTest, WatchesThatAreBehindShareTheirReads) {
+  HookedEngine engine;
+  Writer(engine.journal()).Write(0, 600);
+  Half half(engine);
+  std::atomic<std::size_t> rows_read = 0;
+  engine.SetOnRows([&rows_read](std::vector<engine::Record>& rows) {
+    rows_read += std::ranges::count(rows, schemas::kResourcesStream, &engine::Record::stream);
+  });
+  const auto only_last = [](const engine::Record& record, const engine::Payload& /*before*/) {
+    return record.position == Position{600};
+  };
+  for (int team = 0; team < 20; ++team) {
+    EXPECT_THAT(Read(*half.Watch(kBoth, half.StartToken(), {.sees = only_last}), 1), SizeIs(1));
+  }
+  engine.SetOnRows(nullptr);
+  EXPECT_LT(rows_read, 2 * 600U);
+}
+
+TEST(WatchStreamTest, AStalledWatchGivesUpItsRecordsAndGoesOnLater) {
+  HookedEngine engine;
+  Writer(engine.journal()).Write(0, 400);
+  Half half(engine, 1, {.max_reads = 1});
+  const auto stalled = half.Watch(kBoth, half.StartToken());
+  std::vector<Event> events = Read(*stalled, 1);
+  ASSERT_LT(events.size(), 400U);
+  const auto healthy = half.Watch(kBoth, half.StartToken());
+  healthy->Next();
+  EXPECT_EQ(half.feed().counters().reads, 1U) << "only one watch may hold records";
+  stalled->Pause();
+  EXPECT_THAT(Read(*healthy, 400), SizeIs(400));
+  std::ranges::copy(Read(*stalled, 400 - events.size()), std::back_inserter(events));
+  Expectation expectation;
+  for (const Event& event : events) {
+    expectation.See(event);
+  }
+  EXPECT_EQ(expectation.seen(), 400U);
+}
+
 TEST(WatchStreamTest, OnlyOperatorsSeePlaces) {
   HookedEngine engine;
   Half half(engine);
