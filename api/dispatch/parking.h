@@ -1,11 +1,15 @@
-// Parking decides which requests may wait while `--max-queue` others do (docs/operate/load.md).
+// Parking decides which requests may wait, by their number and by their bytes, and which large
+// bodies may be parsed (docs/operate/load.md).
 
 #pragma once
 
 #include <functional>
 
+#include <absl/functional/function_ref.h>
+
 #include "api/dispatch/admission.h"
 #include "api/dispatch/places.h"
+#include "api/http/memory_budget.h"
 #include "api/http/router.h"
 
 namespace api {
@@ -14,6 +18,7 @@ namespace api {
 struct ParkingLimit {
   std::size_t limit = SIZE_MAX;
   std::function<std::size_t()> count = [] { return std::size_t{0}; };
+  MemoryBudget budget = {};
 };
 
 // Thread-safe; never blocks. The arguments must outlive it.
@@ -28,16 +33,23 @@ class Parking {
   // Moves the request to a place of its tenant, once the caller is admitted.
   void Identify(Access access, Call& call, Responder& responder);
   Response Refuse(const Call& call);
+  // Runs `step`, which may parse the request's body, or returns the request's refusal. It reads
+  // through a large body first, so call it on a worker.
+  std::optional<Response> WithRoomToParse(const Call& call, absl::FunctionRef<void()> step);
 
-  const Places& places() const { return places_; }
+  void AddSamples(Samples& samples) const;
 
  private:
+  Call WithGuessedTenant(Access access, policy::Source* policy, Store& store, Call& call) const;
+  Response RefuseFor(Places& full, const Call& call) const;
   Caller GuessCaller(Access access, Call call, const engine::ViewPtr& view) const;
 
   const Router& router_;
   const Admission& admission_;
   const std::function<std::size_t()> count_;
   Places places_;
+  Places waiting_bytes_;
+  Places parsing_bytes_;
 };
 
 }  // namespace api

@@ -54,25 +54,32 @@ std::size_t Places::used() const {
   return counts_->used;
 }
 
-Places::Place Places::Add(std::string_view tenant) {
-  auto count = counts_->by_tenant.find(tenant);
-  if (count == counts_->by_tenant.end()) {
-    count = counts_->by_tenant.emplace(tenant, 0).first;
+Places::Place Places::Add(std::string_view tenant, std::size_t count) {
+  auto own = counts_->by_tenant.find(tenant);
+  if (own == counts_->by_tenant.end()) {
+    own = counts_->by_tenant.emplace(tenant, 0).first;
   }
-  ++count->second;
-  ++counts_->used;
-  return {counts_.get(), [counts = counts_, count](void* /*nothing*/) {
+  own->second += count;
+  counts_->used += count;
+  return {counts_.get(), [counts = counts_, own, count](void* /*nothing*/) {
             const engine::MutexLock lock(counts->mutex);
-            --counts->used;
-            if (--count->second == 0) {
-              counts->by_tenant.erase(count);
+            counts->used -= count;
+            own->second -= count;
+            if (own->second == 0) {
+              counts->by_tenant.erase(own);
             }
           }};
 }
 
-Places::Place Places::TryTake(std::string_view tenant) {
+std::size_t Places::Counted(std::size_t count) const {
+  return std::max<std::size_t>(1, std::min(count, limit_));
+}
+
+Places::Place Places::TryTake(std::string_view tenant, std::size_t count) {
   const engine::MutexLock lock(counts_->mutex);
-  return engine::HasPlace(limit_, counts_->used, counts_->Of(tenant)) ? Add(tenant) : nullptr;
+  count = Counted(count);
+  const bool has_last = engine::HasPlace(limit_, counts_->used + count - 1, counts_->Of(tenant));
+  return has_last ? Add(tenant, count) : nullptr;
 }
 
 bool Places::HasPlace(std::string_view tenant, std::size_t used) const {
@@ -80,9 +87,9 @@ bool Places::HasPlace(std::string_view tenant, std::size_t used) const {
   return engine::HasPlace(limit_, used, counts_->Of(tenant));
 }
 
-Places::Place Places::Take(std::string_view tenant) {
+Places::Place Places::Take(std::string_view tenant, std::size_t count) {
   const engine::MutexLock lock(counts_->mutex);
-  return Add(tenant);
+  return Add(tenant, Counted(count));
 }
 
 std::string Places::Refuse(std::string_view tenant, bool is_admin) {
@@ -114,7 +121,8 @@ std::string Places::Refuse(std::string_view tenant, bool is_admin) {
 void Places::AddSamples(Samples& samples) const {
   const engine::MutexLock lock(counts_->mutex);
   const MetricLabels labels = {{"of", name_}};
-  samples.Gauge("halo_limit", "A replica's limit on waiting requests, or on watches.", limit_,
+  samples.Gauge("halo_limit",
+                "A replica's limit on waiting requests, on their bytes, or on watches.", limit_,
                 labels);
   samples.Gauge("halo_limit_used", "How much of that limit is in use.", counts_->used, labels);
   samples.Counter("halo_limit_refusals_total", "Requests refused because of that limit.",

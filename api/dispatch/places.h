@@ -31,12 +31,13 @@ class Places {
 
   std::size_t limit() const { return limit_; }
   std::size_t used() const;
-  // Returns null if the tenant gets no place.
-  Place TryTake(std::string_view tenant);
+  // Returns null if the tenant does not get all `count` places. More than the limit count as the
+  // limit, so they are granted while few others are taken.
+  Place TryTake(std::string_view tenant, std::size_t count = 1);
 
   // These two are for a limit whose use somebody else counts.
   bool HasPlace(std::string_view tenant, std::size_t used) const;
-  Place Take(std::string_view tenant);
+  Place Take(std::string_view tenant, std::size_t count = 1);
 
   // Counts a refusal, logs it unless one was logged just now, and returns a sentence for the
   // caller. Only an admin learns the name of another tenant.
@@ -56,7 +57,9 @@ class Places {
     engine::Deadline next_log ABSL_GUARDED_BY(mutex) = engine::Deadline::After({});
   };
 
-  Place Add(std::string_view tenant) ABSL_EXCLUSIVE_LOCKS_REQUIRED(counts_->mutex);
+  std::size_t Counted(std::size_t count) const;
+  Place Add(std::string_view tenant, std::size_t count)
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(counts_->mutex);
 
   const char* const name_;
   const std::size_t limit_;

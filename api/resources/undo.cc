@@ -148,7 +148,7 @@ class UndoWriter {
       request.steps.push_back(&plan_.steps()[step]);
     }
     projections::Judgement judgement = JudgeRollback(request, rules);
-    judgement.document = std::string();
+    std::string().swap(judgement.document);
     if (auto& audit = judgement.proposal.audit) {
       audit->details["undoes"] = undo_.actor;
       *audit = AuditDraftOf(call, audit->action, audit->target, audit->details);

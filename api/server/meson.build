@@ -2,7 +2,7 @@
 capabilities_dep = [control_dep, feed_dep, openapi_dep, resource_routes_dep]
 server_lib = static_library('server',
   files('access_log.cc', 'async_log.cc', 'capabilities.cc', 'core_metrics.cc', 'credentials.cc',
-        'metrics.cc', 'process_metrics.cc', 'request_facts.cc', 'server.cc',
+        'metrics.cc', 'out_of_memory.cc', 'process_metrics.cc', 'request_facts.cc', 'server.cc',
         'service_routes.cc', 'token_file.cc', 'tracing.cc'),
   files('maintenance/capability.cc', 'maintenance/compaction_lag.cc',
         'maintenance/order_time.cc', 'maintenance/retention.cc',

@@ -242,4 +242,21 @@ JsonParse ParseJson(std::string_view text, JsonNumbers numbers, bool allow_nul) 
   return result;
 }
 
+std::size_t EstimateJsonValues(std::string_view text) {
+  std::size_t values = 0;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    values += c == ',' || c == ']' || c == '}' ? 1 : 0;
+    // A quote after an odd number of backslashes does not end its string.
+    for (bool is_in_string = c == '"'; is_in_string;) {
+      at = text.find('"', at + 1);
+      if (at == std::string_view::npos) {
+        return values;
+      }
+      is_in_string = (at - text.find_last_not_of('\\', at - 1)) % 2 == 0;
+    }
+  }
+  return values;
+}
+
 }  // namespace engine::inline libhalo

@@ -54,9 +54,13 @@ enum class JsonNumbers {
   kExact,
 };
 
-// Takes memory of about 10 times the size of `text` at most. `allow_nul` is for text that Halo
+// Takes up to 25 times the size of `text` in memory. `allow_nul` is for text that Halo
 // wrote itself.
 JsonParse ParseJson(std::string_view text, JsonNumbers numbers = JsonNumbers::kNearest,
                     bool allow_nul = false);
+
+// Returns about how many values ParseJson would make of `text`, and takes no memory. It counts the
+// commas and closing brackets outside strings, so it misses at most one value of each open level.
+std::size_t EstimateJsonValues(std::string_view text);
 
 }  // namespace engine::inline libhalo

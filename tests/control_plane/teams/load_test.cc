@@ -40,9 +40,10 @@ class TeamLoadTest : public service_token_cases::TokenPlane {
   HttpHeaders TokenOf(const std::string& tenant) {
     return Bearer(Order("bot", "editor", R"(,"tenant":{)" + tenant + "}").At("/token"));
   }
-  support::RawClient BeginPost(const HttpHeaders& caller, const std::string& body) {
+  support::RawClient BeginPost(const HttpHeaders& caller, const std::string& body,
+                               const char* path = kNotes) {
     support::RawClient client(a().server->url().substr(std::string_view("http://").size()));
-    client.Request("POST", kNotes, caller[0].first + ": " + caller[0].second + "\r\n", body);
+    client.Request("POST", path, caller[0].first + ": " + caller[0].second + "\r\n", body);
     return client;
   }
   bool HasMetric(const std::string& line) {
@@ -81,6 +82,63 @@ TEST_P(TeamLoadTest, ATeamThatFillsTheQueueIsNamedAndTheOthersGoOn) {
   for (support::RawClient& write : writes) {
     EXPECT_EQ(write.Read().status, 201);
   }
+}
+
+TEST_P(TeamLoadTest, ATeamThatFillsTheMemoryStopsNoOtherTeamAndNoKill) {
+  Serve();
+  support::Session lock(store->owner_url());
+  ASSERT_TRUE(
+      lock.Run("begin; select pg_advisory_xact_lock('halo_journal'::regclass::oid::int4, 0)").ok);
+  const auto waiting = [this](std::size_t count) {
+    return HasMetric(absl::StrFormat(R"(halo_limit_used{of="waiting requests"} %d)", count));
+  };
+  // Each body counts twice, so nine of them fill the 72 MiB.
+  const std::string padding(4'100'000, ' ');
+  std::vector<support::RawClient> writes;
+  while (writes.size() < 9) {
+    writes.push_back(BeginPost(pay, Note("note-" + std::to_string(writes.size())) + padding));
+    ASSERT_TRUE(waiting(writes.size()));
+  }
+  EXPECT_EQ(a().Get(kNotes, pay).status, 200);
+  const support::RawAnswer refused = BeginPost(pay, Note("more") + padding).Read();
+  EXPECT_EQ(refused.status, 503);
+  EXPECT_THAT(refused.body,
+              HasSubstr("bytes of waiting requests is reached, and the tenant team=pay"));
+  writes.push_back(BeginPost(pay, Note("small")));
+  writes.push_back(BeginPost(web, Note("quiet") + padding));
+  engine::Thread killer("killer", [this] {
+    EXPECT_EQ(a().Post("/api/v1/experiments/opus-canary/kill", R"({"reason":"load"})").status, 200);
+  });
+  EXPECT_TRUE(waiting(12));
+  EXPECT_TRUE(lock.Run("rollback").ok);
+  for (support::RawClient& write : writes) {
+    EXPECT_EQ(write.Read().status, 201);
+  }
+  EXPECT_TRUE(HasMetric(R"(halo_limit_used{of="bytes of waiting requests"} 0)"));
+}
+
+TEST_P(TeamLoadTest, ABodyWithTooManyValuesIsNotParsed) {
+  Serve();
+  const auto zeros = [](std::size_t count) {
+    std::string text(2 * count - 1, ',');
+    for (std::size_t at = 0; at < text.size(); at += 2) {
+      text[at] = '0';
+    }
+    return text;
+  };
+  const std::string many = zeros(1'100'000);
+  const std::string body = R"({"spec":{"a":"\\","b":[)" + many + "]}}";
+  // The first route parses on a worker, and the second on a pool of its own.
+  for (const support::RawAnswer& refused :
+       {BeginPost(pay, body).Read(),
+        BeginPost(support::HaloServer::Admin(), body, "/api/v1/service-tokens").Read()}) {
+    EXPECT_EQ(refused.status, 413);
+    EXPECT_THAT(refused.body, HasSubstr("more than 1048576 values"));
+  }
+  EXPECT_EQ(a().Post(kNotes, Note("text", 100, R"(,"other":"\")" + many + '"'), pay).status, 201);
+  const std::string dense =
+      R"({"kind":"Note","name":"dense","spec":{"a":[)" + zeros(400'000) + "]}}";
+  EXPECT_EQ(a().Post(kNotes, dense, pay).status, 201);
 }
 
 TEST_P(TeamLoadTest, RacingWritesOnTwoReplicasNeverPassTheCap) {
