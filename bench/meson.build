@@ -66,7 +66,8 @@ benchmarks += executable('overload_bench', files('overload.cc'), dependencies: [
   override_options: quick_to_compile)
 
 isolation_bench = executable('isolation_bench',
-  files('isolation/floods.cc', 'isolation/main.cc', 'isolation/probes.cc', 'support/plot.cc'),
+  files('isolation/crowd.cc', 'isolation/floods.cc', 'isolation/main.cc', 'isolation/memory.cc',
+        'isolation/probes.cc', 'support/plot.cc'),
   dependencies: [load_dep], override_options: quick_to_compile)
 benchmarks += isolation_bench
 

@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 
 #include "bench/isolation/floods.h"
+#include "bench/isolation/memory.h"
 #include "bench/isolation/probes.h"
 #include "bench/support/figures.h"
 #include "bench/support/fleet.h"
@@ -20,7 +21,7 @@ namespace {
 
 constexpr char kIsolationUsage[] = R"(usage: ./dev bench isolation [FLAG...]
 
-  --only NAME     run only the flood of this name
+  --only NAME     run only the flood of this name, or `memory` for the loads that take memory
   --program PATH  measure this halo-server of another build
   --smoke         run small, short floods, which shows that the benchmark works
 )";
@@ -163,5 +164,11 @@ int main(int argc, char** argv) {
     std::cerr << "error: the limit of open files must be at least 14000\n";
     return 2;
   }
-  return bench::MeasureIsolation(flags, argv[0]);
+  const int code = flags.only == "memory" ? 0 : bench::MeasureIsolation(flags, argv[0]);
+  if (!flags.only.empty() && flags.only != "memory") {
+    return code;
+  }
+  std::cout << "\n";
+  const bool is_met = bench::MeasureClientMemory(flags.program, flags.is_smoke ? 40 : 1);
+  return is_met || flags.is_smoke ? code : 1;
 }

@@ -33,6 +33,8 @@ std::size_t ReadChunks(const std::string& input, std::size_t at, std::string& bo
   return at;
 }
 
+}  // namespace
+
 std::string RequestBytes(const support::HttpRequest& request, const LoadTarget& target) {
   std::string bytes =
       absl::StrFormat("%s %s HTTP/1.1\r\nHost: localhost\r\n", request.method, request.path);
@@ -51,8 +53,6 @@ std::string RequestBytes(const support::HttpRequest& request, const LoadTarget& 
   bytes.append("\r\n").append(request.body);
   return bytes;
 }
-
-}  // namespace
 
 std::optional<LoadReply> TakeReply(std::string& input) {
   constexpr char kLength[] = "\r\ncontent-length:";

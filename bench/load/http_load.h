@@ -32,6 +32,7 @@ struct LoadReply {
   std::string body = {};
 };
 
+std::string RequestBytes(const support::HttpRequest& request, const LoadTarget& target);
 // Removes the first response from `input`. Returns nothing while that response is incomplete.
 std::optional<LoadReply> TakeReply(std::string& input);
 // Ends the program, and shows the response, unless it has this status.
