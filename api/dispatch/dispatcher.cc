@@ -503,8 +503,9 @@ void Dispatcher::RunBlocking(const JobPtr& job, const Blocking& action) {
       job->responder.Answer(std::move(response));
     });
   };
-  const auto enqueue = [job, &action, task] {
-    if (!action.pool->Run(task, Work::kShort, job->call.tenant_name)) {
+  const auto enqueue = [this, job, &action, task] {
+    if (!action.pool->Run([this, job, task] { WithRoomToParse(job, task); }, Work::kShort,
+                          job->call.tenant_name)) {
       job->Refuse(ControlError(503, "too many such requests are waiting").With("Retry-After", "5"));
     }
   };
@@ -530,6 +531,12 @@ void Dispatcher::ReadAsOf(const JobPtr& job) {
   Answer(job);
 }
 
+void Dispatcher::WithRoomToParse(const JobPtr& job, absl::FunctionRef<void()> step) {
+  if (auto refusal = parking_.WithRoomToParse(job->call, step)) {
+    job->responder.Answer(*std::move(refusal));
+  }
+}
+
 // Reads can be long, so they have other workers than mutations and checks of proven cursors.
 void Dispatcher::OnWorker(const JobPtr& job, void (Dispatcher::*step)(const JobPtr&)) {
   const bool is_short_read = std::holds_alternative<ShortRead>(job->answer);
@@ -538,7 +545,7 @@ void Dispatcher::OnWorker(const JobPtr& job, void (Dispatcher::*step)(const JobP
   const auto task = [this, job, step, is_cheap = is_short_read || is_plain_write] {
     // A client that has only closed its sending side looks gone, and still expects its answer.
     if (is_cheap || !job->responder.Gone()) {
-      (this->*step)(job);
+      WithRoomToParse(job, [&] { (this->*step)(job); });
     }
   };
   const auto* proven = std::get_if<ProvenRead>(&job->route->action);

@@ -48,7 +48,7 @@ class Dispatcher {
   Router& router() const { return router_; }
   const Post& post() const { return post_; }
 
-  const Places& places() const { return parking_.places(); }
+  const Parking& parking() const { return parking_; }
 
   // Reads that were refused because their catch-up was not proven.
   std::uint64_t unproven() const { return unproven_.load(std::memory_order_relaxed); }
@@ -85,6 +85,7 @@ class Dispatcher {
   void RunBlocking(const JobPtr& job, const Blocking& action);
   void ReadAsOf(const JobPtr& job);
   void Respond(const JobPtr& job);
+  void WithRoomToParse(const JobPtr& job, absl::FunctionRef<void()> step);
   void OnWorker(const JobPtr& job, void (Dispatcher::*step)(const JobPtr&));
 
   Router& router_;

@@ -151,6 +151,14 @@ std::vector<Flag> ServeFlags(ServeConfig& config) {
        IntegerIn(transport.max_queue, 1, 1'000'000)},
       {{"max-body", "", "", "BYTES", "the largest request body (8388608)"},
        IntegerIn(transport.max_body, 1, 1 << 30)},
+      {{"max-client-memory", "", "", "SIZE",
+        "memory for requests, unread responses and watches, at least 16MiB (192MiB)"},
+       [&transport](const std::string& text) {
+         transport.budget.total = ParseSize(text).value_or(0);
+         return transport.budget.total >= std::size_t{16} << 20
+                    ? absl::OkStatus()
+                    : absl::InvalidArgumentError("must be at least 16MiB, such as 500MB or 1GiB");
+       }},
       {{"server-read-timeout", "", "server.timeouts.read", "DURATION",
         "timeout for receiving a request, at least 1s (30s)"},
        DurationIn(transport.read_timeout, "1s", "24h")},

@@ -11,6 +11,7 @@
 #include "api/http/scim_error.h"
 #include "api/policy/watcher.h"
 #include "api/server/core_metrics.h"
+#include "api/server/out_of_memory.h"
 #include "api/server/process_metrics.h"
 #include "api/server/tracing.h"
 #include "engine/base/guard.h"
@@ -25,6 +26,7 @@ TransportOptions SideTransport(const TransportOptions& main) {
   TransportOptions side = main;
   side.max_queue = 64;
   side.max_connections = 256;
+  side.budget.total /= 16;
   return side;
 }
 
@@ -77,6 +79,8 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Listen(ServerOptions options) {
   // An identity provider sends a whole group in one body, at up to 200 bytes a member.
   // A gateway repeats a user's groups in each record, and never splits a batch that was refused.
   options.transport.large_body_paths = {std::string(kScimPrefix) + "Groups", kBudgetUsagePath};
+  options.of<FeedCapability>().options.backlog_bytes = options.transport.budget.backlogs();
+  ReportOutOfMemory();
   std::unique_ptr<Server> server(new Server(std::move(options)));
   server->SetUpRouters();
   RETURN_IF_ERROR(server->OpenListeners());
@@ -137,7 +141,8 @@ absl::Status Server::Serve(engine::Engine& engine) {
   const auto post = [this](std::function<void()> task) { transport_.Post(std::move(task)); };
   dispatcher_ = std::make_unique<Dispatcher>(
       router_, *store_, *workers_, *admission_, post,
-      ParkingLimit{options_.transport.max_queue, [this] { return transport_.stats().parked; }});
+      ParkingLimit{options_.transport.max_queue, [this] { return transport_.stats().parked; },
+                   options_.transport.budget});
   kinds_ = std::make_shared<KindCatalog>(
       *store_, Kinds{options_.registry, options_.of<ResourcesCapability>().spec_schemas});
   host_.emplace(Host{*store_, *workers_, *dispatcher_, *admission_, *authenticator_, *kinds_,
@@ -206,7 +211,7 @@ void Server::AddProbesAndMetrics() {
     AddReadiness(readiness_->Get(), policy_, samples);
     AddStore(*host_, samples);
     AddTransport(transport_.stats(), samples);
-    dispatcher_->places().AddSamples(samples);
+    dispatcher_->parking().AddSamples(samples);
     if (options_.tracer != nullptr) {
       AddTracing(*options_.tracer, samples);
     }
