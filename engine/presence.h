@@ -72,6 +72,11 @@ class Presence {
   // is as durable as an append. Fails as the store does; it may have been written then, and nothing
   // is proven.
   virtual absl::StatusOr<Pulse> Beat(const Replica& self, Deadline deadline) = 0;
+
+  // Names the tables that hold the store. A restart and a failover keep the name, and a restored
+  // dump or a copy has another. It is empty if the backend cannot tell. Writes nothing, and fails
+  // as a read does.
+  virtual absl::StatusOr<std::string> ReadLocation(Deadline /*deadline*/) { return ""; }
 };
 
 }  // namespace engine::inline libhalo

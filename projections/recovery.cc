@@ -48,7 +48,8 @@ LostWrite LostWrite::From(const schemas::LostWrite& record) {
                   .is_denial = record.denial(),
                   .id = TextOf(record.id()),
                   .lost_at = {record.lost_at()},
-                  .deprovisioned_epoch = record.deprovisioned_epoch()};
+                  .deprovisioned_epoch = record.deprovisioned_epoch(),
+                  .redone_at = {record.redone_at()}};
   write.is_uncertain =
       record.uncertain().value_or(GUARD_AGAINST("recovery.older-list", IsInferredRemoval(write)));
   if (const auto* bytes =
@@ -120,7 +121,7 @@ engine::RecordDraft Recovery::Draft(const LostWrite& write, engine::Footprint& f
       body, text(write.id), text(write.action), text(write.target),
       write.is_uncertain ? none : payload, write.is_denial, text(write.by), text(write.reason),
       text(write.user), write.at.micros, write.lost_at.micros, write.is_uncertain,
-      write.is_uncertain ? payload : none, write.deprovisioned_epoch);
+      write.is_uncertain ? payload : none, write.deprovisioned_epoch, write.redone_at.micros);
   const std::string key = LostWriteTable::KeyFor(write.id);
   return DraftPut(kStream, key, PositionOf(Lookup<LostWriteTable>(key)),
                   schemas::Encode(body, record), footprint);

@@ -65,6 +65,7 @@ struct LostWrite {
   engine::Timestamp lost_at = {};
   bool is_uncertain = false;
   std::optional<std::int64_t> deprovisioned_epoch = {};
+  engine::Timestamp redone_at = {};
   // These two are not stored: the lost record, and the action of a lifting that the write
   // overrides.
   engine::StreamCursor row = {};

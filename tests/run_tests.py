@@ -121,7 +121,8 @@ def run(job: Job, scratch: pathlib.Path, logs: pathlib.Path) -> Result:
     command = [sys.executable, "-S", TESTS / "processor_time.py", used, *test["cmd"],
                f"--gtest_output=xml:{report}", *filter_flag(job.test_filter)]
     environment = {**SANITIZERS, **os.environ, **test.get("env", {}),
-                   "HALO_TEST_TEMPLATES": str(scratch)}
+                   "HALO_TEST_TEMPLATES": str(scratch),
+                   "XDG_STATE_HOME": str(scratch / f"{job.name}.state")}
     # A run that a test starts must not write into these logs.
     environment.pop("HALO_TEST_LOGS", None)
     begin = time.monotonic()

@@ -7,8 +7,10 @@
 
 #include "api/cli/nouns.h"
 #include "api/cli/report.h"
+#include "api/cli/store.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
+#include "api/dispatch/hold_state.h"
 #include "engine/base/status_macros.h"
 
 namespace api::cli {
@@ -43,10 +45,12 @@ void PrintLostWrites(JsonArray writes, std::ostream& out) {
   for (JsonValue& write : writes) {
     if (JsonObject* row = write.if_object()) {
       const bool is_uncertain = FlagAt(write, "uncertain");
-      std::string how = is_uncertain ? "only by its id" : "yes";
+      const bool is_foreign = FlagAt(write, "foreign");
+      std::string how = is_uncertain || is_foreign ? "only by its id" : "yes";
       if (!FlagAt(write, "applicable")) {
         how = "no: " + TextAt(write, "advice");
       }
+      how += is_foreign ? " (of another store)" : "";
       (*row)["apply"] = how + (is_uncertain ? " (uncertain: maybe nobody did this)" : "");
     }
   }
@@ -68,6 +72,12 @@ const char* FateOfLostDenials(const std::string& denials) {
 }
 
 void PrintRecovery(const JsonValue& result, std::ostream& out) {
+  if (FlagAt(result, "held")) {
+    out << kHeldMessage << "\n";
+    if (!FlagAt(result, "open")) {
+      return;
+    }
+  }
   for (const JsonValue& loss : ListAt(result, "losses")) {
     if (FlagAt(loss, "open")) {
       out << "history was lost";
@@ -118,6 +128,10 @@ void PrintAppliedWrites(const JsonValue& result, std::ostream& out) {
   if (NumberAt(result, "uncertain") > 0) {
     out << "left out as uncertain: " << Cell(result, "uncertain")
         << "; apply one by its id only if you know that somebody made it\n";
+  }
+  if (NumberAt(result, "foreign") > 0) {
+    out << "left out as another store's: " << Cell(result, "foreign")
+        << "; apply those that you want by their ids\n";
   }
   for (const JsonValue& conflict : ListAt(result, "conflicts")) {
     out << "conflict: " << Cell(conflict, "id") << " " << Cell(conflict, "action") << " "
@@ -173,14 +187,15 @@ void AddRecoverCommands(Command& halo) {
   dismiss.Bind(RecoverDismiss, flags);
   for (Command* command : {&apply, &dismiss}) {
     command->Add("ID", &flags.ids, "ids as `halo recover` shows them");
-    command->Add(
-        "--all", &flags.is_all,
-        command == &apply ? "take all writes but the uncertain ones" : "take the whole list");
+    command->Add("--all", &flags.is_all,
+                 command == &apply ? "take all but uncertain writes and those of another store"
+                                   : "take the whole list");
     command->Add("--reason", &flags.reason, "why; the audit keeps it",
                  {.required = command == &dismiss});
     command->Add("-y,--yes", &flags.is_confirmed, "do not ask");
     AddServerFlags(*command, flags.server);
   }
+  AddRecoverOrders(recover, flags.server);
   AddRecoverSave(recover, flags.server);
 }
 

@@ -9,6 +9,7 @@
 #include "api/cli/store.h"
 #include "api/cli/store_layout.h"
 #include "api/common/json_path.h"
+#include "api/control/recovery/orders.h"
 #include "api/dispatch/store_identity.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -131,8 +132,9 @@ absl::StatusOr<engine::View> ReadableState(engine::Journal& journal, engine::Fol
 
 // Saves the snapshots that a server saves when it stops. The next start finds them ahead of the
 // store, and commits their denials again. Damage must not stop a restore, so it goes to `unread`.
+// `known` gets the transaction up to which they know the backup's store.
 absl::Status SaveReplacedState(const RestoreBackupFlags& flags, bool is_other,
-                               std::vector<std::string>& unread) {
+                               std::vector<std::string>& unread, engine::Tx& known) {
   const auto store = OpenStore(flags.store, Stores::kAny);
   if (absl::IsDataLoss(store.status()) || absl::IsFailedPrecondition(store.status())) {
     unread.push_back(engine::MessageOf(store.status()));
@@ -156,6 +158,7 @@ absl::Status SaveReplacedState(const RestoreBackupFlags& flags, bool is_other,
       continue;
     }
     RETURN_IF_ERROR(view.status());
+    known = is_other ? known : std::max(known, view->tx);
     // Saving would remove what an earlier restore has left for the next start.
     if (!GUARD("restore-backup.twice", false)) {
       RETURN_IF_ERROR(snapshots.KeepLost(lane, journal, engine::Deadline::Infinite()));
@@ -181,19 +184,21 @@ void PrintRestoredBackup(const JsonValue& result, std::ostream& out) {
     return;
   }
   if (Cell(result, "kept").empty()) {
-    out << "there was no store to replace, so repeat the kills and revocations since the backup\n";
-    return;
+    out << "there was no store to replace\n";
+  } else {
+    out << "kept the replaced store in " << Cell(result, "kept") << "\n";
   }
-  out << "kept the replaced store in " << Cell(result, "kept") << "\n";
   if (FlagAt(result, "otherStore")) {
     out << "that was another store, so none of its denials and writes are taken over\n";
-    return;
-  }
-  if (!Cell(result, "unread").empty()) {
+  } else if (!Cell(result, "unread").empty()) {
     out << "it is damaged, and denials in this part may stay lost: " << Cell(result, "unread")
         << "\n";
   }
-  out << "the next start commits its denials again; `halo recover` then lists the other writes\n";
+  out << (FlagAt(result, "needsConfirmation")
+              ? "unless a snapshot has the kills and revocations since the backup, the next start "
+                "waits until you have repeated them and run `halo recover confirm`\n"
+              : "the next start commits its denials again; `halo recover` then lists the other "
+                "writes\n");
 }
 
 absl::Status RestoreBackupFile(const RestoreBackupFlags& flags, Format format, std::ostream& out) {
@@ -211,12 +216,13 @@ absl::Status RestoreBackupFile(const RestoreBackupFlags& flags, Format format, s
   }
   std::vector<std::string> unread;
   bool is_other = false;
+  engine::Tx known{};
   const engine::file::RestoreOptions options{
       .backup = flags.file,
       .dir = flags.store.data_dir,
       .keep = flags.keep.empty() ? PlaceForReplacedStore(flags.file) : flags.keep,
       .check_backup = std::bind_front(CheckBackupsStore, std::cref(flags), std::ref(is_other)),
-      .before_replacing = [&] { return SaveReplacedState(flags, is_other, unread); }};
+      .before_replacing = [&] { return SaveReplacedState(flags, is_other, unread, known); }};
   Progress progress("verifying and restoring the backup", 0);
   progress.ShowLabel();
   ASSIGN_OR_RETURN(const engine::file::Restored restored, engine::file::RestoreBackup(options));
@@ -235,6 +241,11 @@ absl::Status RestoreBackupFile(const RestoreBackupFlags& flags, Format format, s
   }
   if (IsProgramStore(flags.store)) {
     result.emplace("programStore", true);
+  } else if (known < last) {
+    // Nothing here knows what followed the backup, so the next start must hold the store.
+    result.emplace("needsConfirmation", true);
+    ASSIGN_OR_RETURN(const auto store, OpenRestoredStore(flags.store, Stores::kServerOnly));
+    RETURN_IF_ERROR(recovery::MarkAsRestored(*store));
   }
   return PrintResult(JsonValue(std::move(result)), format, out, PrintRestoredBackup);
 }

@@ -15,6 +15,7 @@
 #include "api/cli/store_layout.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
+#include "api/control/recovery/orders.h"
 #include "api/dispatch/commit.h"
 #include "api/dispatch/cursor_key.h"
 #include "api/dispatch/store.h"
@@ -80,7 +81,8 @@ absl::Status ConfirmDetach(const std::string& id) {
 // A copy has the heartbeats of the original's replicas, so only a new one shows a live replica.
 class LiveReplicaCheck {
  public:
-  explicit LiveReplicaCheck(engine::Presence& presence) : presence_(presence) {}
+  LiveReplicaCheck(engine::Presence& presence, std::string consequence)
+      : presence_(presence), consequence_(std::move(consequence)) {}
 
   const std::string& own_name() const { return self_.name; }
 
@@ -94,10 +96,8 @@ class LiveReplicaCheck {
     for (const engine::Replica& other : pulse.replicas) {
       const auto earlier = std::ranges::find(first_, other.name, &engine::Replica::name);
       if (GUARD_AGAINST("detach.live", earlier == first_.end() || earlier->at != other.at)) {
-        return absl::FailedPreconditionError(
-            "replica " + other.name +
-            " is running on this database, so it was not detached; check that the URL names the "
-            "copy, and stop the copy's servers");
+        return absl::FailedPreconditionError("replica " + other.name +
+                                             " is running on this database, " + consequence_);
       }
     }
     return absl::OkStatus();
@@ -124,6 +124,7 @@ class LiveReplicaCheck {
   }
 
   engine::Presence& presence_;
+  const std::string consequence_;
   const engine::Replica self_{
       .name = "detach-" + engine::NewUuidV7(engine::SystemClock().Now(), engine::SystemRandom()),
       .at = {},
@@ -134,8 +135,7 @@ class LiveReplicaCheck {
 
 engine::Proposal ProposeDetach(const DetachFlags& flags, const std::string& former_id) {
   engine::AuditDraft entry{"halo-store", "store.detach", former_id};
-  const passwd* user = getpwuid(getuid());
-  entry.details["user"] = user == nullptr ? std::to_string(getuid()) : user->pw_name;
+  entry.details["user"] = NameOfLocalUser();
   if (!flags.reason.empty()) {
     entry.details["reason"] = flags.reason;
   }
@@ -178,9 +178,12 @@ absl::Status DetachServerStore(engine::Engine& engine, const engine::Proposal& p
   if (!GUARD("detach.cursor-key", false)) {
     RETURN_IF_ERROR(engine.key_value().Delete(kCursorKeyRow, StoreCallDeadline()));
   }
-  return Commit(
+  RETURN_IF_ERROR(Commit(
       store->committer(), [&](const engine::DecideContext&) { return proposal; },
-      StoreCallDeadline());
+      StoreCallDeadline()));
+  // The copy is a store of its own now, so no restore waits for a confirmation.
+  ASSIGN_OR_RETURN(const recovery::Whereabouts found, recovery::ReadWhereabouts(engine));
+  return recovery::RecordLocation(engine, found.location);
 }
 
 // They would tell the next start that it belongs to the original.
@@ -195,18 +198,16 @@ absl::Status RemoveCopiedSnapshots(const std::string& data_dir) {
 }
 
 absl::Status DetachStore(const DetachFlags& flags, Format format, std::ostream& out) {
-  // A directory into which a backup was restored logs a lost history, which is no news for a copy.
-  engine::SetLogSink([](engine::Severity, std::string_view) {});
-  const auto opened = OpenStoreForWriting(flags.store, Stores::kAny);
-  engine::SetLogSink({});
-  RETURN_IF_ERROR(opened.status());
-  engine::Engine& engine = **opened;
+  ASSIGN_OR_RETURN(const auto opened, OpenRestoredStore(flags.store, Stores::kAny));
+  engine::Engine& engine = *opened;
   RETURN_IF_ERROR(CheckCanHaveId(engine.journal()));
   ASSIGN_OR_RETURN(const engine::Branch former, ReadNewestBranch(engine.journal()));
   if (!GUARD("detach.asks", flags.is_confirmed)) {
     RETURN_IF_ERROR(ConfirmDetach(former.store_id));
   }
-  LiveReplicaCheck replicas(engine.presence());
+  LiveReplicaCheck replicas(
+      engine.presence(),
+      "so it was not detached; check that the URL names the copy, and stop the copy's servers");
   RETURN_IF_ERROR(flags.store.data_dir.empty() ? replicas.Watch() : replicas.Check());
   const engine::Proposal proposal = ProposeDetach(flags, former.store_id);
   if (StoreLayout::Of(engine.journal().catalogue()).is_program) {
@@ -223,6 +224,23 @@ absl::Status DetachStore(const DetachFlags& flags, Format format, std::ostream& 
 }
 
 }  // namespace
+
+absl::StatusOr<std::unique_ptr<engine::Engine>> OpenRestoredStore(const StorageFlags& flags,
+                                                                  Stores accepted) {
+  engine::SetLogSink([](engine::Severity, std::string_view) {});
+  auto opened = OpenStoreForWriting(flags, accepted);
+  engine::SetLogSink({});
+  return opened;
+}
+
+absl::Status CheckNoReplicaRuns(engine::Engine& engine, const std::string& consequence) {
+  return LiveReplicaCheck(engine.presence(), consequence).Watch();
+}
+
+std::string NameOfLocalUser() {
+  const passwd* user = getpwuid(getuid());
+  return user == nullptr ? std::to_string(getuid()) : user->pw_name;
+}
 
 void AddServerOrStoreFlags(Command& command, OptionalStoreFlags& flags, ServerFlags& server) {
   AddStorageFlags(command, flags.store);

@@ -6,6 +6,8 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -30,6 +32,9 @@ struct KeepingOptions {
   std::string accepted_store = {};
   // The start treats these states of the main lane like lost snapshots.
   std::vector<engine::ViewPtr> saved = {};
+  // It is set if several servers may share the store (api/dispatch/cache_folder.h). Snapshots that
+  // have no directory then get one below it.
+  std::optional<std::string> cache_home = {};
 };
 
 struct KeptState {

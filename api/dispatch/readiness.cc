@@ -75,6 +75,9 @@ Readiness::State Readiness::LifecycleState() const {
   if (draining_) {
     return {"shutting_down", "the server is shutting down"};
   }
+  if (store_.hold().is_held()) {
+    return {"not_ready", kHeldMessage};
+  }
   return serving_ ? State{"ok", ""} : State{"not_ready", "the server is starting"};
 }
 

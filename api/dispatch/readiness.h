@@ -60,7 +60,7 @@ class Readiness {
 
  private:
   void Probe();
-  // These two are ready unless the server starts or stops, or its heartbeats fail.
+  // These two are ready unless the server starts, stops or holds its store, or its heartbeats fail.
   State LifecycleState() const;
   State HeartbeatState() const;
 

@@ -55,6 +55,9 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(engine::Engine& engine, Proje
   std::unique_ptr<Store> store(new Store(engine, options));
   engine::RuntimeSetup setup;
   setup.options = static_cast<const engine::RuntimeOptions&>(options);
+  if (const auto& home = options.keeping.cache_home) {
+    RETURN_IF_ERROR(store->TakeCache(engine, *home, setup.options.snapshots.dir));
+  }
   setup.main = std::move(main);
   setup.audit = std::move(audit);
   setup.committer = {.audit_stream = schemas::kAuditStream,
@@ -86,6 +89,18 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(engine::Engine& engine, Proje
   ASSIGN_OR_RETURN(store->store_, engine::Store::Open(engine, std::move(setup)));
   store->runtime_ = &store->store_->runtime();
   return store;
+}
+
+absl::Status Store::TakeCache(engine::Engine& engine, const std::string& home,
+                              std::string& directory) {
+  if (directory.empty()) {
+    ASSIGN_OR_RETURN(const auto cursors,
+                     CursorSeal::Open(engine.key_value(), engine::Deadline::After(kKeyTimeout)));
+    directory = MakeDefaultCacheDirectory(home, cursors->seal());
+  }
+  cache_ = TakeCacheFolder(directory);
+  directory = cache_.path;
+  return absl::OkStatus();
 }
 
 void Store::StartKeeping(const KeepingOptions& options, const engine::Catalogue& catalogue,

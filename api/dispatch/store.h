@@ -5,7 +5,9 @@
 
 #pragma once
 
+#include "api/dispatch/cache_folder.h"
 #include "api/dispatch/cursor.h"
+#include "api/dispatch/hold_state.h"
 #include "api/dispatch/kept_states.h"
 #include "api/dispatch/past.h"
 #include "api/dispatch/recent.h"
@@ -51,6 +53,7 @@ class Store {
 
   StoreIdentity& identity() { return *identity_; }
   KeptStates& kept() { return kept_; }
+  HoldState& hold() { return hold_; }
   // Null if there are none.
   engine::Snapshots* snapshots() { return runtime_->snapshots(); }
 
@@ -65,9 +68,12 @@ class Store {
  private:
   Store(engine::Engine& engine, const StoreOptions& options);
 
+  absl::Status TakeCache(engine::Engine& engine, const std::string& home, std::string& directory);
   void StartKeeping(const KeepingOptions& options, const engine::Catalogue& catalogue,
                     engine::Follower& main, engine::Follower& audit, engine::Snapshots* snapshots);
 
+  CacheFolder cache_;  // It stays locked until the last snapshot is saved.
+  HoldState hold_;
   std::unique_ptr<CursorSeal> cursors_;
   const std::unique_ptr<Past> past_;
   KeptStates kept_;  // The followers add to it.

@@ -29,7 +29,7 @@ constexpr Entry kEntries[] = {
      "the store takes no writes: it has run out of transaction ids or reached another limit"},
     {Reason::kAuditUnavailable, "audit-unavailable", "audit log unavailable; action not recorded"},
     {Reason::kRecovering, "recovering",
-     "the store's history has changed, and the server is committing the lost denials again"},
+     "the store's history has changed, and lost denials may be missing; `halo recover` says more"},
     {Reason::kOtherStore, "other-store", "the store is not the one that this server knows"},
     {Reason::kBackfill, "backfill", "the older audit entries are still being verified"},
     {Reason::kUnmigrated, "unmigrated",

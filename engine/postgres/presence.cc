@@ -103,6 +103,13 @@ absl::StatusOr<Pulse> PostgresPresence::Exchange(const Replica& self, Deadline d
   return pulse;
 }
 
+absl::StatusOr<std::string> PostgresPresence::ReadLocation(Deadline deadline) {
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kShared, deadline));
+  ASSIGN_OR_RETURN(const Result row,
+                   AskPresent({*lease, statements_, lives_, deadline}, {statements_.location, {}}));
+  return std::string(row.Bytes(0, 0));
+}
+
 absl::StatusOr<bool> PostgresPresence::KeepBarrierRaised(Deadline deadline) {
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kWrite, deadline));
   const Source source{*lease, statements_, lives_, deadline};

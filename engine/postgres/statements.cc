@@ -260,6 +260,12 @@ constexpr std::string_view kNoteEpochSql =
 constexpr std::string_view kDatabaseSql =
     "(select substring(pg_catalog.pg_relation_filepath(pg_catalog.to_regclass('@JOURNAL@')),"
     " '([0-9]+)/[0-9]+$')::pg_catalog.oid as oid)";
+// A dump gets a new table, a copy by CREATE DATABASE a new database, and both oids can recur in a
+// new cluster. Physical replication keeps all three.
+constexpr std::string_view kLocationSql =
+    "select pg_catalog.concat(c.system_identifier, '.', d.oid, '.',"
+    " pg_catalog.to_regclass('@JOURNAL@')::pg_catalog.oid)"
+    " from pg_catalog.pg_control_system() c, @DATABASE@ d";
 constexpr std::string_view kIsCopySql =
     "exists (select from noted where exists (select from notes)"
     " or noted.database > pg_catalog.to_regclass('@JOURNAL@')::pg_catalog.oid)";
@@ -447,6 +453,7 @@ Statements::Statements(const std::string& schema_name)
   const std::string_view snapshot =
       GUARD("postgres.quiet-direct", false) ? "'x'::bytea" : kSnapshotSql;
   catch_up = {"halo_catch_up", ForSchema(Replace(kCatchUpSql, "@SNAPSHOT@", snapshot), quoted)};
+  location = {"", ForSchema(Replace(kLocationSql, "@DATABASE@", kDatabaseSql), quoted)};
   key_history = {"", ForSchema(kKeyHistorySql, quoted)};
   lock_floor = {"", ForSchema(kLockFloorSql, quoted)};
   remove = {"", ForSchema(kRemoveSql, quoted)};

@@ -181,6 +181,7 @@ struct Statements {
   Statement timed_ping;    // As `ping`, then when the transaction began, and the time.
   Statement standby_ping;  // It adds synchronous_standby_names to `ping`.
   Statement last_tx;
+  Statement location;  // As Presence::ReadLocation.
 
   EpochStatements epochs;
   EpochStatements epochs_without_timeline;  // For servers that refuse the WAL functions.

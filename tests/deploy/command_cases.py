@@ -182,6 +182,9 @@ VARYING = {
 
 # These differ from the preceding release only, and take the place of an entry above.
 CORRECTED: dict[str, tuple[str, str]] = {
+    "restore-backup ../kept/backup.db --data-dir ../restored --create": (
+        "the restore waits for a confirmation",
+        r', so repeat the kills.*|\nunless a snapshot has.*|"needsConfirmation":true,'),
     "adapter run broker --kind Topic --server $DIRECT -- sh ../../adapter.sh": (
         "the script's input has its members in order, and no space before a colon",
         r'"owner" ?:null,|"reports" ?:\{\},|(?<="targets") '),

@@ -29,8 +29,7 @@ class DatabaseCase(unittest.TestCase):
         machine = Folder(self.cleanup, [built() / "halo", built() / "halo-server"])
         machine.configure()
         machine.add_cluster(cluster)
-        [pin] = blocks("Pin the store")
-        machine.run(pin)
+        machine.run('id=$(halo store id) && setting HALO_EXPECT_STORE "$id"')
         postgres = Postgres(self.cleanup, machine)
         move_to_postgres(machine)
         return machine, postgres
@@ -90,7 +89,8 @@ class RestoreTest(DatabaseCase):
 
     def test_a_replica_on_an_empty_database_still_saves_its_denials(self):
         self.machine.run('dropdb --force halo; createdb --owner halo_owner halo; halo-server '
-                         'migrate --database-url-file "$etc/owner-url" --grant-to halo_app')
+                         'migrate --new-store --database-url-file "$etc/owner-url" '
+                         '--grant-to halo_app')
         self.await_refusal("none")
         self.machine.run(blocks("Save the state")[0], state=self.state)
         self.lose_replica_and_cache()
@@ -102,6 +102,8 @@ class RestoreTest(DatabaseCase):
         self.restore()
         [start] = blocks("Restore with no surviving replica or disk")
         self.assertEqual(self.machine.run(start).count("resource.create"), 1)
+        self.assertEqual(self.machine.request("/api/v1/killswitch")[0], 503)
+        self.machine.run(blocks("Confirm a restore")[0])
         self.assertNotIn("harmful", self.machine.run("halo kills"))
 
     def test_a_clone_gets_its_own_id_and_production_cannot_be_detached(self):

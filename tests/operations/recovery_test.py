@@ -96,12 +96,10 @@ class RecoveryTest(unittest.TestCase):
     def test_a_restore_takes_denials_back_only_once(self):
         machine = self.machine
         self.lose_a_kill_and_a_cluster()
-        waive, reset = blocks("Take denials back with a restore")
-        machine.run(waive)
-        machine.run(reset)
+        waive, start = blocks("Take denials back with a restore")
+        machine.run(waive + start)
         until(lambda: "canary" in machine.run("halo recover"), "the kill is listed")
         self.assertNotIn("canary", machine.run("halo kills"))
-        self.assertNotIn("REAPPLY", (machine.etc / "halo.env").read_text())
 
     def test_a_person_is_erased_by_two_admins(self):
         machine, user = self.machine, "alice@example.com"

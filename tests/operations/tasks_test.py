@@ -53,6 +53,9 @@ class TasksTest(unittest.TestCase):
         for target in (machine, replacement):
             target.run(stop)
             target.run(restore, backup=backup)
+            if target is replacement:
+                _, on_the_store = blocks("Confirm a restore")
+                self.assertIn("confirmed", target.run(on_the_store))
             target.run(start)
             self.assertEqual(target.clusters(), {"before"})
             target.add_cluster("again")

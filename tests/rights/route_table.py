@@ -68,7 +68,7 @@ TABLE: list[tuple[set[str], str]] = [
     (ADMIN_PEOPLE, """
         GET users/erase/{id}
         POST users/erase users/erase/{id}/confirm
-        POST service-tokens recovery/apply recovery/save"""),
+        POST service-tokens recovery/apply recovery/confirm recovery/save"""),
     ({"operators-token"}, "POST login-links"),
 
     (FLAG_READERS, "POST /ofrep/v1/evaluate/flags /ofrep/v1/evaluate/flags/{key}"),

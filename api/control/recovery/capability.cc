@@ -4,6 +4,7 @@
 #include "api/control/recovery/routes.h"
 #include "api/control/shared/parts.h"
 #include "api/dispatch/store_identity.h"
+#include "engine/base/status_macros.h"
 #include "projections/all.h"
 
 namespace api {
@@ -18,15 +19,22 @@ KeepingOptions RecoveryCapability::Keeping() const {
 
 std::vector<Flag> RecoveryCapability::Flags() {
   std::vector<Flag> flags = StoreIdentityFlags(keeping);
-  flags.push_back({{"reapply-denials", "", "", "BOOL",
-                    "false: record that the kills and revocations lost so far stay lost (true)"},
-                   SwitchTo(reapplies_denials)});
+  const auto refuse_waiver = [](const std::string& text) {
+    bool reapplies = true;
+    RETURN_IF_ERROR(SwitchTo(reapplies)(text));
+    return reapplies ? absl::OkStatus()
+                     : absl::FailedPreconditionError(
+                           "--reapply-denials=false would waive the lost kills at every start; "
+                           "remove the setting, and run `halo recover waive` once instead");
+  };
+  flags.push_back({{"reapply-denials", "", "", "BOOL", "must be true; see `halo recover waive`"},
+                   refuse_waiver});
   return flags;
 }
 
 void RecoveryCapability::Install(Host& host, const SharedParts& shared) const {
   const recovery::RedoRules rules{host.kinds, shared.provisioning};
-  auto& recoverer = host.Keep<recovery::Recoverer>(host.store, rules, reapplies_denials);
+  auto& recoverer = host.Keep<recovery::Recoverer>(host.store, rules);
   recovery::AddRecoveryRoutes(host, rules);
   host.metrics.emplace_back([&store = host.store, &recoverer](Samples& samples) {
     const engine::ViewPtr view = store.main().Last();

@@ -10,7 +10,6 @@ namespace api {
 struct SharedParts;
 
 struct RecoveryCapability {
-  bool reapplies_denials = true;
   KeepingOptions keeping;  // The flags set a part of it.
 
   // A store that is opened with these options needs this capability, which releases its streams.

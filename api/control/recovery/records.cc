@@ -16,6 +16,8 @@ namespace {
 using projections::Loss;
 using projections::Recovery;
 
+constexpr std::string_view kForeign = "foreign";
+
 absl::StatusOr<const Recovery*> ReadRecovery(const engine::DecideContext& context) {
   context.footprint.ReadPrefix(projections::FactOf(Recovery::kStream, ""));
   return engine::ImageIn<Recovery>(context.view);
@@ -41,13 +43,15 @@ std::optional<Loss> RecordedLoss(const Comparison& comparison, const engine::Vie
   const auto lost = LostBranches(comparison);
   for (const Loss& loss : LossesOnlyIn(view, *comparison.kept)) {
     const auto is_named = [&loss](const auto& end) { return loss.branches.contains(end.first); };
-    if (loss.branches.empty() || std::ranges::any_of(lost, is_named)) {
+    const bool may_be_same = !comparison.is_foreign || loss.denials == kForeign;
+    if (may_be_same && (loss.branches.empty() || std::ranges::any_of(lost, is_named))) {
       return loss;
     }
   }
   // If rows vanish within one incarnation, a state can have the record of its own loss.
   const std::vector<Loss> known = KeptImage<Recovery>(*comparison.kept).Losses();
-  const bool is_own = !known.empty() && known.back().recorded_at > comparison.head.at;
+  const bool is_own =
+      !comparison.is_foreign && !known.empty() && known.back().recorded_at > comparison.head.at;
   return is_own ? std::optional(known.back()) : std::nullopt;
 }
 
@@ -117,7 +121,7 @@ void DescribeLoss(const Loss& loss, engine::AuditDraft& entry) {
 
 std::string_view FateOfDenials(const Comparison& comparison, const engine::View& view) {
   if (GUARD_AGAINST("recovery.foreign", comparison.is_foreign)) {
-    return "foreign";
+    return kForeign;
   }
   const engine::View& kept = *comparison.kept;
   const auto* waiver = KeptImage<Recovery>(view).FindWaiver();
@@ -133,6 +137,14 @@ std::string_view FateOfDenials(const Comparison& comparison, const engine::View&
   const bool is_older =
       comparison.head.at.micros <= waiver->through() && LossesOnlyIn(kept, view).empty();
   return GUARD_AGAINST("recovery.waiver", is_named || is_older) ? "waived" : kReapplied;
+}
+
+// A loss stays open until its writes have left the list.
+bool IsForeignWrite(const projections::LostWrite& write, std::span<const Loss> losses) {
+  return std::ranges::any_of(losses, [&write](const Loss& loss) {
+    return loss.is_open && loss.denials == kForeign &&
+           write.lost_at <= std::max(loss.head.at, loss.recorded_at);
+  });
 }
 
 projections::LostBranch FindRecoveredPart(const Comparison& comparison, const engine::View& view) {
@@ -183,6 +195,7 @@ absl::StatusOr<engine::Proposal> ProposeLoss(const LossReport& report,
 }
 
 absl::StatusOr<engine::Proposal> ProposeWaiver(std::span<const Comparison> comparisons,
+                                               const Order& order,
                                                const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const Recovery* recovery, ReadRecovery(context));
   const auto* last = recovery->FindWaiver();
@@ -197,7 +210,9 @@ absl::StatusOr<engine::Proposal> ProposeWaiver(std::span<const Comparison> compa
       .records = {recovery->DraftWaiver(through, branches, context.footprint)},
       .audit = engine::AuditDraft{.actor = kRecoveryActor,
                                   .action = "recovery.waive",
-                                  .details = {{"through", engine::FormatTimestamp(through)}}}};
+                                  .details = {{"through", engine::FormatTimestamp(through)},
+                                              {"user", order.user},
+                                              {"reason", order.reason}}}};
 }
 
 // The version counts the stream's records, so it takes records that every release skips.

@@ -5,6 +5,7 @@
 
 #include <span>
 
+#include "api/control/recovery/orders.h"
 #include "api/control/recovery/plan.h"
 
 namespace api::recovery {
@@ -12,6 +13,9 @@ namespace api::recovery {
 // Returns the fate of the denials of a kept state: `reapplied`, `waived` or `foreign`.
 std::string_view FateOfDenials(const Comparison& comparison, const engine::View& view);
 inline constexpr std::string_view kReapplied = "reapplied";
+
+// Whether a listed write may come from another store, which an admin has left for this one.
+bool IsForeignWrite(const projections::LostWrite& write, std::span<const projections::Loss> losses);
 
 // Returns how far an earlier recovery has dealt with the kept history.
 projections::LostBranch FindRecoveredPart(const Comparison& comparison, const engine::View& view);
@@ -28,6 +32,7 @@ absl::StatusOr<engine::Proposal> ProposeLoss(const LossReport& report,
 
 // Waives the denials of these states, and all others that were lost up to now.
 absl::StatusOr<engine::Proposal> ProposeWaiver(std::span<const Comparison> comparisons,
+                                               const Order& order,
                                                const engine::DecideContext& context);
 
 // Raises the version of the kill list to that of the kept one, or above it if they differ. Call it

@@ -97,12 +97,13 @@ class DenialCommand final : public engine::Command {
 
 }  // namespace
 
-Recoverer::Recoverer(Store& store, RedoRules rules, bool reapplies_denials)
+Recoverer::Recoverer(Store& store, RedoRules rules)
     : store_(store),
       rules_(std::move(rules)),
-      reapplies_denials_(reapplies_denials),
-      owes_waiver_(!reapplies_denials),
+      restore_hold_(store),
+      waiver_(FindOrder(store.engine(), OrderKind::kWaive)),
       owes_loss_(store.engine().history_changes_at_open() > 0),
+      has_work_(owes_loss_ || !waiver_.ok() || waiver_->has_value()),
       thread_("recovery", [this] { RecoverUntilStopped(); }) {
   store.kept().SetRecent(store.recent());
 }
@@ -114,35 +115,45 @@ Recoverer::~Recoverer() {
 }
 
 void Recoverer::RecoverUntilStopped() {
-  // Events start each attempt. The timer is for a store that has failed one, or is damaged.
+  // Events start each recovery. The short timer is for a store that has failed one, is damaged or
+  // is held. The long one notices a new incarnation that has lost nothing.
   constexpr std::chrono::milliseconds kRetryInterval(200);
-  bool has_work = owes_waiver_ || owes_loss_;
+  constexpr std::chrono::milliseconds kLookInterval(1000);
   std::string last_failure;
   while (!is_stopping_) {
-    has_work = TakeKept() || has_work;
-    if (has_work) {
+    TakeKept();
+    if (has_work_) {
       const absl::Status status = Recover();
-      has_work = !status.ok();
+      has_work_ = !status.ok();
       const engine::Reason reason = engine::ReasonOf(status);
-      if (has_work && reason != engine::Reason::kRebuilding &&
+      if (has_work_ && reason != engine::Reason::kRebuilding &&
           reason != engine::Reason::kOtherStore &&
           std::exchange(last_failure, status.ToString()) != status.ToString()) {
         engine::Log(engine::Severity::kWarning, "the recovery failed, trying again",
                     {{"error", last_failure}});
       }
     }
+    if (!has_work_ && restore_hold_.IsDue()) {
+      // The review stays due after a failure, and readiness names what ails the store.
+      restore_hold_.Review([this] { return CheckNothingIsLost(); }).IgnoreError();
+    }
+    // Streams that are withheld cannot be saved.
+    if (!has_work_ && !met_damage_ && !restore_hold_.is_withholding() &&
+        std::exchange(owes_snapshot_, false)) {
+      store_.snapshots()->ReplaceLost();
+    }
     tried_.Set(true);
     // Damage that hides the store's id looks like another store.
     if (met_damage_ || !store_.main().Last()->refusal.ok()) {
-      has_work = ReplayRepairedStreams() || has_work;
+      has_work_ = ReplayRepairedStreams() || has_work_;
     }
-    store_.kept().WaitUntil(has_work || met_damage_ ? engine::Deadline::After(kRetryInterval)
-                                                    : engine::Deadline::Infinite());
+    const bool is_urgent = has_work_ || met_damage_ || restore_hold_.is_withholding();
+    store_.kept().WaitUntil(engine::Deadline::After(is_urgent ? kRetryInterval : kLookInterval));
   }
   TakeKept();
 }
 
-bool Recoverer::TakeKept() {
+void Recoverer::TakeKept() {
   store_.identity().KeepLastOwnState();
   const std::vector<KeptState> taken = store_.kept().Take();
   for (const KeptState& state : taken) {
@@ -151,10 +162,9 @@ bool Recoverer::TakeKept() {
     }
     state.is_main ? pending_.push_back(state) : audits_.push_back(state.view);
     holds_ += state.is_main ? 1 : 0;
-    owes_waiver_ = !reapplies_denials_;
+    has_work_ = true;
   }
   std::ranges::stable_sort(pending_, {}, [](const KeptState& state) { return state.view->at; });
-  return !taken.empty();
 }
 
 // Otherwise only a restart would read a stopped stream again, and that can drop the kept states.
@@ -198,6 +208,28 @@ absl::Status Recoverer::AwaitRebuild() {
   return store_.audit().follower().ViewForWriters()->Whole();
 }
 
+// A copy of the database can answer as the same incarnation, so a catch-up alone may not tell.
+absl::Status Recoverer::CheckNothingIsLost() {
+  engine::Follower* const followers[] = {&store_.main().follower(), &store_.audit().follower()};
+  RETURN_IF_ERROR(CheckHeads(store_.journal(), followers, StepDeadline()));
+  RETURN_IF_ERROR(ConfirmHistory(store_.journal(), store_.main().follower(), StepDeadline()));
+  RETURN_IF_ERROR(AwaitRebuild());
+  return has_work_ ? absl::AbortedError("the history has changed") : absl::OkStatus();
+}
+
+absl::Status Recoverer::WaiveIfOrdered(std::span<const Comparison> comparisons) {
+  if (!waiver_.ok()) {
+    waiver_ = FindOrder(store_.engine(), OrderKind::kWaive);
+  }
+  ASSIGN_OR_RETURN(const std::optional<Order> order, waiver_);
+  if (order) {
+    RETURN_IF_ERROR(Write(std::bind_front(ProposeWaiver, comparisons, *order)));
+    RETURN_IF_ERROR(RemoveOrder(store_.engine(), OrderKind::kWaive));
+    waiver_ = std::nullopt;
+  }
+  return absl::OkStatus();
+}
+
 absl::Status Recoverer::Recover() {
   compared_drops_ = store_.identity().drops();
   RETURN_IF_ERROR(AwaitRebuild());
@@ -213,10 +245,7 @@ absl::Status Recoverer::Recover() {
   }
   RETURN_IF_ERROR(store_.main().Last()->refusal);
   RETURN_IF_ERROR(ReadStoreClock());
-  if (owes_waiver_) {
-    RETURN_IF_ERROR(Write(std::bind_front(ProposeWaiver, std::span(comparisons))));
-    owes_waiver_ = false;
-  }
+  RETURN_IF_ERROR(WaiveIfOrdered(comparisons));
   RETURN_IF_ERROR(RecordLosses(comparisons));
   for (std::size_t i = 0; i < pending_.size(); ++i) {
     RETURN_IF_ERROR(Reapply(pending_[i], std::move(comparisons[i])));
@@ -239,9 +268,8 @@ absl::Status Recoverer::Recover() {
   if (met_damage_) {
     engine::Log(engine::Severity::kError,
                 "a stream is damaged, so the states of the lost history are kept for a later try");
-  } else if (std::exchange(pending_, {}).size() + std::exchange(audits_, {}).size() > 0 &&
-             store_.snapshots() != nullptr) {
-    store_.snapshots()->ReplaceLost();
+  } else if (std::exchange(pending_, {}).size() + std::exchange(audits_, {}).size() > 0) {
+    owes_snapshot_ = store_.snapshots() != nullptr;
   }
   return absl::OkStatus();
 }
@@ -319,6 +347,11 @@ absl::Status Recoverer::RecordLosses(const std::vector<Comparison>& comparisons)
     if (comparison.is_lost() || !MissingWrites(comparison, false).empty()) {
       losses.push_front(&comparison);
     }
+  }
+  // A state that the backup has overtaken says nothing of the time after the backup.
+  const auto reaches_end = [](const Comparison& one) { return one.kept->tx >= one.now->tx; };
+  if (!losses.empty() || lost_audit || std::ranges::any_of(comparisons, reaches_end)) {
+    restore_hold_.NoteMemory(std::ranges::none_of(comparisons, &Comparison::is_foreign));
   }
   if (losses.empty() && (lost_audit || owes_loss_)) {
     losses.push_back(nullptr);

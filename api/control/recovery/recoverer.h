@@ -10,6 +10,7 @@
 
 #include "api/control/recovery/records.h"
 #include "api/control/recovery/redo.h"
+#include "api/control/recovery/restore_hold.h"
 #include "api/dispatch/commit.h"
 #include "api/dispatch/store.h"
 #include "engine/runtime/await.h"
@@ -19,7 +20,7 @@ namespace api::recovery {
 // It has a thread of its own. Thread-safe.
 class Recoverer {
  public:
-  Recoverer(Store& store, RedoRules rules, bool reapplies_denials);
+  Recoverer(Store& store, RedoRules rules);
   ~Recoverer();
   Recoverer(const Recoverer&) = delete;
   Recoverer& operator=(const Recoverer&) = delete;
@@ -30,10 +31,12 @@ class Recoverer {
 
  private:
   void RecoverUntilStopped();
-  bool TakeKept();
+  void TakeKept();
   bool ReplayRepairedStreams();
   absl::Status Recover();
   absl::Status AwaitRebuild();
+  absl::Status CheckNothingIsLost();
+  absl::Status WaiveIfOrdered(std::span<const Comparison> comparisons);
   absl::Status CheckSameHistory() const;
   absl::Status Write(const Proposer& propose);
   absl::StatusOr<Comparison> Compare(const KeptState& state, std::vector<engine::StreamId> streams);
@@ -50,7 +53,6 @@ class Recoverer {
 
   Store& store_;
   const RedoRules rules_;
-  const bool reapplies_denials_;
   std::atomic<std::uint64_t> reapplied_ = 0;
   std::atomic<bool> is_stopping_ = false;
 
@@ -59,8 +61,12 @@ class Recoverer {
   std::vector<engine::ViewPtr> audits_;
   int holds_ = 0;  // The main lane waits for this many releases.
   std::uint64_t compared_drops_ = 0;
-  bool owes_waiver_;
+  RestoreHold restore_hold_;
+  // Only a start looks for an order to waive, so none can apply to a later loss.
+  absl::StatusOr<std::optional<Order>> waiver_;
   bool owes_loss_;
+  bool has_work_;
+  bool owes_snapshot_ = false;  // It replaces the files of the states that were recovered.
   bool met_damage_ = false;
   std::map<engine::StreamId, std::string> damaged_rows_;  // At which streams have stopped.
   engine::Timestamp clock_;  // The store's, at the last write. Denials lapse by it.

@@ -26,6 +26,44 @@ absl::Status ChangedSince(const ResourceEntry& entry) {
                                                        entry.kind(), entry.name()));
 }
 
+// Whether only the recovery has changed the resource since the write was made.
+bool IsOnlyRedone(const projections::LostWrite& write, const ResourceEntry& entry) {
+  return write.redone_at.micros != 0 && write.redone_at.micros == entry.table().updated_time();
+}
+
+// Tells the resource's other listed writes that the proposed change is the recovery's own, unless
+// somebody else has changed the resource since they were made.
+absl::Status NoteRedone(const projections::LostWrite& write, const ResourceEntry& entry,
+                        const engine::DecideContext& context, engine::Proposal& proposal) {
+  using projections::LostWrite;
+  using projections::Recovery;
+  ASSIGN_OR_RETURN(const auto* recovery, engine::ImageIn<Recovery>(context.view));
+  const auto record = std::ranges::find_if(proposal.records, [&entry](const auto& draft) {
+    return draft.stream == schemas::kResourcesStream && draft.key == entry.id();
+  });
+  const engine::Payload payload(record == proposal.records.end() ? "" : record->payload);
+  const auto* changed = schemas::DecodeAs<schemas::Resource>(payload).value_or(nullptr);
+  for (const char* suffix : {"", projections::kUncertainSuffix}) {
+    const auto id = LostWrite::IdOf(schemas::kResourcesStream, std::string(entry.id()) + suffix);
+    context.footprint.Read(
+        projections::FactOf(Recovery::kStream, projections::LostWriteTable::KeyFor(id)));
+    const schemas::LostWrite* listed = recovery->FindWrite(id);
+    if (changed == nullptr || listed == nullptr || id == write.id) {
+      continue;
+    }
+    LostWrite other = LostWrite::From(*listed);
+    const auto* lost = schemas::DecodeAs<schemas::Resource>(other.payload).value_or(nullptr);
+    if (lost != nullptr &&
+        (IsOnlyRedone(other, entry) || (entry.table().updated_time() <= other.Latest().micros &&
+                                        (other.action != "resource.delete" ||
+                                         entry.table().generation() <= lost->generation())))) {
+      other.redone_at = {changed->updated_time()};
+      proposal.records.push_back(recovery->Draft(other, context.footprint));
+    }
+  }
+  return absl::OkStatus();
+}
+
 // A deletion takes the resources below too, so the lost history must have deleted each of them.
 absl::Status CheckLostDeletion(const projections::LostWrite& write, const ResourceEntry& root,
                                projections::TrackedResources& resources, const engine::View& view) {
@@ -44,7 +82,7 @@ absl::Status CheckLostDeletion(const projections::LostWrite& write, const Resour
     if (next.is_deleting()) {
       continue;
     }
-    if (next.table().updated_time() > write.Latest().micros) {
+    if (next.table().updated_time() > write.Latest().micros && !IsOnlyRedone(write, next)) {
       return ChangedSince(next);
     }
     if (!GUARD("recovery.cascade", &next == &root || was_deleted(next))) {
@@ -98,7 +136,9 @@ Judgement WithLostGeneration(Judgement judgement, const ResourceState& lost,
   }
   judgement.proposal.records.resize(1);
   std::string& payload = judgement.proposal.records.front().payload;
-  ResourceState state = projections::StateOf(projections::ResourceIn(payload));
+  const schemas::Resource& proposed = projections::ResourceIn(payload);
+  ResourceState state = projections::StateOf(proposed);
+  state.schedule_change = proposed.schedule_change();
   state.generation = std::max(state.generation, lost.generation);
   state.created_time = lost.created_time;
   state.created_by = lost.created_by;
@@ -193,7 +233,8 @@ absl::StatusOr<engine::Proposal> ProposeResourceAgain(const projections::LostWri
       return engine::Proposal();
     }
     if (GUARD_AGAINST("recovery.deleted-generation",
-                      entry->table().generation() > lost.generation)) {
+                      entry->table().generation() > lost.generation) &&
+        !IsOnlyRedone(write, *entry)) {
       return ChangedSince(*entry);
     }
     RETURN_IF_ERROR(CheckLostDeletion(write, *entry, resources, context.view));
@@ -217,7 +258,8 @@ absl::StatusOr<engine::Proposal> ProposeResourceAgain(const projections::LostWri
              (lost.scheduled_deletion || !entry->is_scheduled())) {
     return engine::Proposal();
   } else if (GUARD_AGAINST("recovery.changed-since",
-                           entry != nullptr && entry->table().updated_time() > write.at.micros)) {
+                           entry != nullptr && entry->table().updated_time() > write.at.micros) &&
+             !IsOnlyRedone(write, *entry)) {
     return ChangedSince(*entry);
   } else {
     RETURN_IF_ERROR(CheckLostSpec(lost, entry, rules));
@@ -228,6 +270,9 @@ absl::StatusOr<engine::Proposal> ProposeResourceAgain(const projections::LostWri
     const auto& errors = judgement.refusal->errors;
     return absl::FailedPreconditionError(errors.empty() ? judgement.refusal->detail
                                                         : errors.front().message);
+  }
+  if (entry != nullptr) {
+    RETURN_IF_ERROR(NoteRedone(write, *entry, context, judgement.proposal));
   }
   return std::move(judgement.proposal);
 }

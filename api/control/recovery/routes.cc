@@ -4,6 +4,8 @@
 #include <tuple>
 
 #include "api/common/json_fields.h"
+#include "api/control/recovery/records.h"
+#include "api/control/recovery/restore_hold.h"
 #include "api/dispatch/commit.h"
 #include "api/dispatch/listing.h"
 #include "engine/base/guard.h"
@@ -35,7 +37,7 @@ void WriteLossRow(const Loss& loss, JsonWriter& json) {
   json.EndObject();
 }
 
-void WriteLostWriteRow(const LostWrite& write, JsonWriter& json) {
+void WriteLostWriteRow(const LostWrite& write, std::span<const Loss> losses, JsonWriter& json) {
   json.BeginObject().Key("id").String(write.id).Key("action").String(write.action);
   json.Key("target").String(write.target).Key("denial").Bool(write.is_denial);
   json.Key("by").String(write.by).Key("reason").String(write.reason);
@@ -49,10 +51,13 @@ void WriteLostWriteRow(const LostWrite& write, JsonWriter& json) {
   if (write.is_uncertain) {
     json.Key("uncertain").Bool(true);
   }
+  if (IsForeignWrite(write, losses)) {
+    json.Key("foreign").Bool(true);
+  }
   json.EndObject();
 }
 
-Response ShowRecovery(const Call& call, const LatestView& view) {
+Response ShowRecovery(const Call& call, const LatestView& view, bool is_held) {
   Listing listing(*call.request, {"at"});
   const auto recovery = view.Get<Recovery>();
   if (!listing.status().ok() || !recovery.ok()) {
@@ -63,8 +68,12 @@ Response ShowRecovery(const Call& call, const LatestView& view) {
   JsonWriter json(response.body);
   json.BeginObject().Key("open").Bool((*recovery)->IsOpen());
   json.Key("recovering").Bool(view.ptr()->is_recovering);
+  if (is_held) {
+    json.Key("held").Bool(true);
+  }
   json.Key("total").Uint((*recovery)->writes().size()).Key("losses").BeginArray();
-  for (const Loss& loss : (*recovery)->Losses()) {
+  const std::vector<Loss> losses = (*recovery)->Losses();
+  for (const Loss& loss : losses) {
     WriteLossRow(loss, json);
   }
   json.EndArray();
@@ -80,7 +89,7 @@ Response ShowRecovery(const Call& call, const LatestView& view) {
     }
     json.Key("writes").BeginArray();
     for (const Listing::Row& row : listing.TakePage()) {
-      WriteLostWriteRow(LostWrite::From(*(*recovery)->FindWrite(row.id)), json);
+      WriteLostWriteRow(LostWrite::From(*(*recovery)->FindWrite(row.id)), losses, json);
     }
     listing.WritePlace(json.EndArray());
   }
@@ -90,7 +99,7 @@ Response ShowRecovery(const Call& call, const LatestView& view) {
 
 // Denials come first, and then new kinds and deletions of resources, which make room for the rest.
 // No deletion overtakes a change of a kind, which may have added an adapter that must finalize it.
-// A restore follows its resource's patch, which would otherwise find the resource changed.
+// A restore follows its resource's patch, which cancels a scheduled deletion in the same record.
 void SortForApplying(const projections::Registry& of_file, std::vector<LostWrite>& writes) {
   const auto is_new_kind = [&of_file](const LostWrite& write) {
     return write.action == "kind.create" && of_file.FindKind(write.target) == nullptr;
@@ -121,6 +130,8 @@ class Settlement {
     rules.is_chosen_by_id = !is_all_;
     std::erase_if(chosen_,
                   [this](const LostWrite& one) { return is_all_ && one.payload.size() == 0; });
+    const std::size_t foreign = std::erase_if(
+        chosen_, [this](const LostWrite& one) { return is_all_ && IsForeignWrite(one, losses_); });
     const std::size_t uncertain =
         std::erase_if(chosen_, std::bind_front(&Settlement::LeavesOut, this));
     SortForApplying(rules.catalog.of_file().registry, chosen_);
@@ -153,6 +164,9 @@ class Settlement {
     JsonObject answer{{"applied", applied}, {"conflicts", conflicts}, {"more", stop.HasPassed()}};
     if (uncertain > 0) {
       answer["uncertain"] = uncertain;
+    }
+    if (foreign > 0) {
+      answer["foreign"] = foreign;
     }
     return Conclude(std::move(answer));
   }
@@ -237,6 +251,7 @@ class Settlement {
     if (!status.ok()) {
       return StoreFailure(*call_.request, status, Outcome::kNone);
     }
+    losses_ = list->Losses();
     for (const auto& row : list->writes()) {
       if (is_all_ || std::erase(ids, schemas::Text(row.entry->table().id())) > 0) {
         chosen_.push_back(LostWrite::From(row.entry->table()));
@@ -323,15 +338,44 @@ class Settlement {
   bool is_all_ = false;
   std::string reason_;
   std::vector<LostWrite> chosen_;
+  std::vector<Loss> losses_;
 };
+
+Response ConfirmHeldStore(Store& store, const Call& call) {
+  const auto body = JsonFields::OfBody(call.request->body(), std::size_t{64} << 10);
+  body.RefuseUnknown({"reason"});
+  const std::string reason(engine::Trim(body.Text("reason"), " \t\r\n"));
+  if (!body.fault().empty()) {
+    return ControlError(400, body.Refusal());
+  }
+  if (reason.empty() || engine::CountCharacters(reason) > 1000) {
+    return ControlError(400, "reason must have 1 to 1000 characters");
+  }
+  const absl::StatusOr<Whereabouts> found = ReadWhereabouts(store.engine());
+  absl::Status status = found.status();
+  if (status.ok() && found->is_restored()) {
+    status = ConfirmRestore(store, found->location,
+                            AuditDraftOf(call, "recovery.confirm", "", {{"reason", reason}}));
+  }
+  if (!status.ok()) {
+    return StoreFailure(*call.request, status);
+  }
+  // The caller's next request to this replica shall find the store released.
+  store.kept().Wake();
+  store.hold().AwaitEnd(call.request->deadline());
+  return JsonResponse(200, CanonicalJson(JsonObject{{"confirmed", found->is_restored()}}));
+}
 
 }  // namespace
 
 void AddRecoveryRoutes(Host& host, const RedoRules& rules) {
-  const auto show = [](const Call& call, const LatestView& view) -> ReadAnswer {
-    return [call, view](const std::function<bool()>& /*gone*/) { return ShowRecovery(call, view); };
-  };
   Store& store = host.store;
+  const auto show = [&store](const Call& call, const LatestView& view) -> ReadAnswer {
+    return [call, view, &store](const std::function<bool()>& /*gone*/) {
+      return ShowRecovery(call, view, store.hold().is_held());
+    };
+  };
+  const auto confirm = [&store](const Call& call) { return ConfirmHeldStore(store, call); };
   const auto apply = [&store, rules](const Call& call) {
     return Settlement(store, call).Apply(rules);
   };
@@ -340,6 +384,7 @@ void AddRecoveryRoutes(Host& host, const RedoRules& rules) {
   host.routes.Add({
       {Method::kGet, "/api/v1/recovery", Access::kRead, Read{show}, Listing::Parameters({})},
       {Method::kPost, "/api/v1/recovery/apply", Access::kAdmin, Blocking{&pool, apply}},
+      {Method::kPost, "/api/v1/recovery/confirm", Access::kAdmin, Blocking{&pool, confirm}},
       {Method::kPost, "/api/v1/recovery/dismiss", Access::kAdmin, Blocking{&pool, dismiss}},
   });
 }

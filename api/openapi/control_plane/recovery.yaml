@@ -33,6 +33,36 @@ paths:
         '403': {$ref: '#/components/responses/Error'}
         '404': {$ref: '#/components/responses/Error'}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/recovery/confirm:
+    post:
+      operationId: confirmRestore
+      summary: Serve a restored store that no replica remembers
+      description: While the store is held, only an operator's token is accepted.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              required: [reason]
+              properties:
+                reason: {type: string, maxLength: 1000}
+      responses:
+        '200':
+          description: The store is not held any more.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties: false
+                required: [confirmed]
+                properties:
+                  confirmed: {type: boolean, description: It is false if no restore was waiting.}
+        '400': {$ref: '#/components/responses/Error'}
+        '401': {$ref: '#/components/responses/Error'}
+        '403': {$ref: '#/components/responses/Error'}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/recovery/dismiss:
     post:
       operationId: dismissLostWrites
@@ -66,7 +96,8 @@ components:
       required: [open, recovering, total, losses]
       properties:
         open: {type: boolean, description: A loss or a write waits for a person.}
-        recovering: {type: boolean, description: This replica is committing lost denials again.}
+        recovering: {type: boolean, description: This replica may lack lost denials.}
+        held: {type: boolean, description: A restore waits for an admin's confirmation.}
         total: {type: integer}
         losses: {type: array, items: {$ref: '#/components/schemas/Loss'}}
         writes: {type: array, items: {$ref: '#/components/schemas/LostWrite'}}
@@ -103,6 +134,9 @@ components:
         uncertain:
           type: boolean
           description: Halo cannot prove that anybody made this removal. Only its id applies it.
+        foreign:
+          type: boolean
+          description: The write may be of another store. Only its id applies it.
     LostWriteChoice:
       type: object
       additionalProperties: false
@@ -129,4 +163,5 @@ components:
               error: {type: string}
         remaining: {type: integer}
         uncertain: {type: integer, description: The writes that `all` left out as uncertain.}
+        foreign: {type: integer, description: The writes of another store that `all` left out.}
         more: {type: boolean, description: The time ran out. Send the request again.}

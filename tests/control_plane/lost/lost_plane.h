@@ -108,6 +108,11 @@ class LostPlane : public Plane {
                  "HALO_TOKEN=" + support::HaloServer::Admin()[0].second.substr(7)}},
         engine::Deadline::After(std::chrono::seconds(30))));
   }
+  // Runs `halo recover confirm` or `waive` on the store itself.
+  support::Finished Order(const std::string& command) {
+    return Must(support::RunHalo({"recover", command, store->flags()[0], store->flags()[1],
+                                  "--reason", "ticket 7", "--yes"}));
+  }
   Answer EraseAlice() {
     const std::string order = R"({"user":"alice@example.com","reason":"ticket"})";
     return a().Post(a().Post("/api/v1/users/erase", order).At("/confirm").substr(5), order,

@@ -153,6 +153,9 @@ TEST_P(LostOnFilesTest, OnlyListsDenialsInAnAcceptedStore) {
   EXPECT_THAT(Listed(2), UnorderedElementsAre("experiment.kill", "toggle.kill"));
   EXPECT_EQ(a().Get("/api/v1/recovery").At("/losses/0/denials"), "foreign");
   EXPECT_EQ(Recover({"apply", "--all", "--yes"}).exit.code, 0);
+  EXPECT_FALSE(IsKilled(a()));
+  const std::string id = a().Get("/api/v1/recovery?q=opus-canary").At("/writes/0/id");
+  EXPECT_EQ(Recover({"apply", id, "--yes"}).exit.code, 0);
   EXPECT_TRUE(IsKilled(a()));
 }
 
@@ -371,9 +374,10 @@ TEST_P(LostOnPostgresTest, ARevocationComesBackAfterCompactionHasPassedItsPositi
 
 TEST_P(LostOnPostgresTest, AWaiverBindsAReplicaThatStartsLater) {
   ASSERT_NO_FATAL_FAILURE(LoseWhileStopped());
-  flags["reapply-denials"] = "false";
+  Must(support::Sql(store->owner_url(), "delete from halo_beats"));
+  ASSERT_EQ(Order("waive").exit.code, 0);
   Start();
-  flags.erase("reapply-denials");
+  ASSERT_TRUE(Eventually([&] { return !Recovered(a()).empty(); }));
   const Replica late = StartLate();
   EXPECT_FALSE(IsKilled(late));
   EXPECT_THAT(Listed(1), ElementsAre("experiment.kill"));

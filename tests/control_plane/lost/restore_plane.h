@@ -35,14 +35,16 @@ class RestorePlane : public LostPlane {
     return backups_.size() - 1;
   }
 
-  // Returns when the recovery is over.
-  void Restore(std::size_t backup) {
+  // Returns when the recovery is over. `before_start` runs only on files.
+  void Restore(
+      std::size_t backup, const std::function<void()>& before_start = [] {}) {
     EXPECT_EQ(a().Get("/api/v1/audit").status, 200);
     if (cluster_ == nullptr) {
       Must(a().server->Stop());
       PutBack(std::to_string(backup));
       // Without this file the data directory does not notice the loss, like Postgres.
       std::filesystem::remove(store->data_dir() + "/streams");
+      before_start();
       Start();
     } else {
       Must(cluster_->Stop(support::StopMode::kImmediate));

@@ -122,8 +122,7 @@ TEST_P(RemovalWithoutLineageTest, DoesNotRecreateALeaverWhoWasDeletedAgain) {
   const std::string user = AddUser(kAlice);
   const std::size_t backup = SaveWithoutLineage();
   ASSERT_EQ(Scim("DELETE", user).status, 204);
-  flags["reapply-denials"] = "false";
-  Restore(backup);
+  Restore(backup, [this] { EXPECT_EQ(Order("waive").exit.code, 0); });
   ASSERT_THAT(Rows(a().Get("/api/v1/recovery"), "writes"),
               testing::Contains("scim.user.deactivate"));
   ASSERT_EQ(Scim("DELETE", user).status, 204);

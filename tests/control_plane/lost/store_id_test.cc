@@ -113,6 +113,31 @@ TEST_P(StoreIdentityTest, KeepsItsDenialsWhileItRefusesADetachedCopy) {
   EXPECT_EQ(StatusFor(device), 401);
 }
 
+TEST_P(StoreIdentityTest, ApplyingAllLeavesOutTheWritesOfAFormerStore) {
+  const Answer admin = a().Post("/api/v1/service-tokens", R"({"name":"ci","role":"admin"})");
+  ASSERT_EQ(admin.status, 201) << admin.body;
+  Cluster("former");
+  Must(a().server->Stop());
+  Fill("false");
+  WriteWithoutCache();
+  flags["accept-store"] = StoreId();
+  Start();
+  ASSERT_TRUE(BecomesReady());
+  EXPECT_THAT(Recover({}).out, HasSubstr("only by its id (of another store)"));
+  EXPECT_THAT(Recover({"apply", "--all", "--yes"}).out,
+              testing::AllOf(HasSubstr("applied 0;"), HasSubstr("left out as another store's")));
+  EXPECT_EQ(a().Get("/api/v1/killswitch", Bearer(admin.At("/token"))).status, 401);
+  EXPECT_EQ(StatusFor(device), 401);
+  const std::string chosen = a().Get("/api/v1/recovery?q=former").At("/writes/0/id");
+  EXPECT_THAT(Recover({"apply", chosen, "--yes"}).out, HasSubstr("applied 1;"));
+
+  // A later loss of the accepted store is its own.
+  BackUp();
+  Cluster("own");
+  ASSERT_NO_FATAL_FAILURE(Lose());
+  EXPECT_THAT(Recover({"apply", "--all", "--yes"}).out, HasSubstr("applied 1;"));
+}
+
 // The stream 18 is the lineage, which older releases do not write.
 class StoreWithoutIdTest : public StoreIdentityTest {
  protected:
