@@ -42,7 +42,8 @@ absl::Status VerifyCopy(const Checker& sent, engine::Loader& target) {
   return absl::OkStatus();
 }
 
-absl::Status BeginLineage(Checker& sent, const engine::Loader& target) {
+// Returns the store's id.
+absl::StatusOr<std::string> BeginLineage(Checker& sent, const engine::Loader& target) {
   const engine::Timestamp now = target.started_at();
   const engine::Branch first{.store_id = engine::NewUuidV7(now, engine::SystemRandom()),
                              .id = engine::NewUuidV7(now, engine::SystemRandom()),
@@ -51,7 +52,8 @@ absl::Status BeginLineage(Checker& sent, const engine::Loader& target) {
   RETURN_IF_ERROR(journal.Add({.stream = schemas::kLineageStream,
                                .key = {},
                                .payload = projections::LineageFormat().encode(first)}));
-  return journal.Flush();
+  RETURN_IF_ERROR(journal.Flush());
+  return first.store_id;
 }
 
 }  // namespace
@@ -74,12 +76,19 @@ absl::StatusOr<Report> Import(const Source& source, engine::Loader* target) {
   }
   if (target != nullptr) {
     if (report.is_new_store && checker.last_tx() != engine::Tx::kBeforeFirst) {
-      RETURN_IF_ERROR(BeginLineage(checker, *target));
+      RETURN_IF_ERROR(BeginLineage(checker, *target).status());
     }
     RETURN_IF_ERROR(At("verify", VerifyCopy(checker, *target)));
     RETURN_IF_ERROR(target->Commit());
   }
   return report;
+}
+
+absl::StatusOr<std::string> BeginEmptyStore(engine::Loader& target) {
+  Checker checker(projections::MainProjections(), &target);
+  ASSIGN_OR_RETURN(std::string id, BeginLineage(checker, target));
+  RETURN_IF_ERROR(target.Commit());
+  return id;
 }
 
 absl::Status At(const std::string& place, const absl::Status& status) {
@@ -100,7 +109,8 @@ void Report::LeaveOut(std::uint64_t count, const std::string& what) {
 }
 
 std::string OnOneLine(std::string text) {
-  std::ranges::replace_if(text, [](unsigned char c) { return c < ' '; }, ' ');
+  std::ranges::replace_if(
+      text, [](unsigned char c) { return c < ' '; }, ' ');
   return text;
 }
 

@@ -37,6 +37,9 @@ using Source = std::function<absl::Status(engine::LoadSink& sink, engine::Timest
 // Without a target it only reads and checks the source.
 absl::StatusOr<Report> Import(const Source& source, engine::Loader* target);
 
+// Commits a store that has only its id, and returns that.
+absl::StatusOr<std::string> BeginEmptyStore(engine::Loader& target);
+
 // Names from a source must not control the terminal.
 std::string OnOneLine(std::string text);
 

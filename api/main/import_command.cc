@@ -5,8 +5,10 @@
 #include "api/import/hyperfleet.h"
 #include "api/main/copy_ends.h"
 #include "api/main/database_url.h"
+#include "api/main/new_store.h"
 #include "api/main/values.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/postgres/loader.h"
 #include "engine/postgres/migrate.h"
 #include "engine/sqlite/load.h"
@@ -51,6 +53,7 @@ absl::StatusOr<importing::Source> OpenImportSource(const std::string& dir) {
     return importing::OpenHalosDirectory(dir);
   }
   RETURN_IF_ERROR(importing::CheckNoHalosFiles(dir));
+  RETURN_IF_ERROR(CheckDataDirectory(dir, /*may_make_store=*/false));
   RETURN_IF_ERROR(CheckServerDirectory(dir));
   return DataDirectorySource(dir);
 }
@@ -83,6 +86,21 @@ absl::StatusOr<importing::Report> ImportFrom(const importing::Source& source,
   return importing::Import(source, target.get());
 }
 
+absl::StatusOr<importing::Report> ImportFromDirectory(const ImportConfig& config) {
+  const std::string& dir = config.from_data_dir;
+  ASSIGN_OR_RETURN(const auto source, OpenImportSource(dir));
+  ASSIGN_OR_RETURN(importing::Report report, ImportFrom(source, config));
+  if (config.is_dry_run || !engine::sqlite::HoldsStore(dir)) {
+    return report;
+  }
+  // The import has committed, so a source that cannot be written does not fail it.
+  if (const absl::Status marked = MarkAsMoved(dir); !marked.ok()) {
+    report.notes.push_back("do not serve the source again, which could not be marked as moved: " +
+                           engine::MessageOf(marked));
+  }
+  return report;
+}
+
 // A dry run loses nothing, so it may read a database that is in use.
 absl::StatusOr<importing::Report> ImportFromDatabase(engine::SqlTransaction& database,
                                                      const importing::Source& source,
@@ -93,8 +111,7 @@ absl::StatusOr<importing::Report> ImportFromDatabase(engine::SqlTransaction& dat
 absl::StatusOr<importing::Report> ImportAsConfigured(const Settings& settings,
                                                      const ImportConfig& config) {
   if (!config.from_data_dir.empty()) {
-    ASSIGN_OR_RETURN(const auto source, OpenImportSource(config.from_data_dir));
-    return ImportFrom(source, config);
+    return ImportFromDirectory(config);
   }
   if (settings.Find("from-halos-url-file")) {
     ASSIGN_OR_RETURN(const auto tables,

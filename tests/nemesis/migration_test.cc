@@ -42,7 +42,8 @@ class MigratorsTest : public testing::Test {
   }
 
   std::unique_ptr<Process> Migrate(const std::string& program) {
-    auto process = Process::Start({.argv = {program, "migrate", "--database-url-file", url_file_}});
+    auto process = Process::Start(
+        {.argv = {program, "migrate", "--new-store", "--database-url-file", url_file_}});
     EXPECT_OK(process);
     return *std::move(process);
   }

@@ -13,6 +13,7 @@ import os
 import pathlib
 import shlex
 import signal
+import subprocess
 import sys
 
 import balancer
@@ -92,7 +93,8 @@ def run(cleanup: contextlib.ExitStack, state: str, arguments: list[str]) -> int:
     parser.add_argument("--config", default=files.HERE / "config.yaml")
     flags, command = parser.parse_known_args(arguments)
     token = flags.admin_token_file.read_text().split()[0].split(":")[1]
-    servers = replicas.Replicas(3 if flags.database_url_file else 1, os.getcwd())
+    origin = os.getcwd()
+    servers = replicas.Replicas(3 if flags.database_url_file else 1, origin)
     files.enter_afresh(pathlib.Path(state))
     files.prepare()
     store, repository = evidence.Evidence(), forge.Forge()
@@ -101,11 +103,16 @@ def run(cleanup: contextlib.ExitStack, state: str, arguments: list[str]) -> int:
                 *files.shared_flags(store.url, sink.Sink().url)]
     if flags.database_url_file:
         url = balancer.serve(flags.listen, servers.urls)
-        command += [f"--database-url-file={flags.database_url_file}", "--auto-migrate",
-                    "--listen=127.0.0.1:0", "--lease-ttl=6s"]
+        data = f"--database-url-file={flags.database_url_file}"
+        command += [data, "--listen=127.0.0.1:0", "--lease-ttl=6s"]
+        # The replicas keep their snapshots in the demo's folder, which each run empties.
+        command.append(f"--cache-dir={os.path.abspath('cache')}")
     else:
         url = "http://127.0.0.1:" + flags.listen.rpartition(":")[2]
-        command += [f"--data-dir={os.path.abspath('data')}", f"--listen={flags.listen}"]
+        data = f"--data-dir={os.path.abspath('data')}"
+        command += [data, f"--listen={flags.listen}"]
+    subprocess.run([command[0], "migrate", "--new-store", data], cwd=origin,
+                   stdout=subprocess.DEVNULL, check=True)
     releases = cleanup.enter_context(files.registry())
     cleanup.callback(servers.stop)
     for number in range(1, len(servers.urls) + 1):

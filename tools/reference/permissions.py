@@ -5,6 +5,7 @@ import json
 import os
 import pathlib
 import re
+import subprocess
 import tempfile
 import urllib.request
 from typing import Any
@@ -78,7 +79,11 @@ def served_routes(program: pathlib.Path) -> list[Route]:
     with tempfile.TemporaryDirectory(prefix="halo.") as folder:
         for flag, text in files.items():
             pathlib.Path(folder, flag).write_text(text)
-        with openapi.serving(program, *(f"--{flag}={folder}/{flag}" for flag in files)) as url:
+        store = f"--data-dir={folder}/data"
+        subprocess.run([program.absolute(), "migrate", "--new-store", store], env={},
+                       stdout=subprocess.DEVNULL, check=True)
+        flags = [f"--{flag}={folder}/{flag}" for flag in files]
+        with openapi.serving(program, store, *flags) as url:
             return list(json.loads(openapi.fetch(urllib.request.Request(
                 f"{url}/api/v1/routes", headers={"Authorization": f"Bearer {token}"})))["routes"])
 

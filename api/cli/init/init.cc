@@ -1,4 +1,4 @@
-// `halo init`: writes the files of an installation and says what to do next.
+// `halo init`: makes the files and the store of an installation, and says what to do next.
 
 #include <filesystem>
 
@@ -20,8 +20,6 @@
 #include "api/policy/validate.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/file/file.h"
-#include "schemas/streams.h"
 
 namespace api::cli {
 namespace init {
@@ -133,20 +131,6 @@ absl::StatusOr<JsonArray> CheckWrittenPolicy(const Setup& setup) {
   return warnings;
 }
 
-// An empty store shows now whether the file system suits it, and gives `halo doctor` one to check.
-absl::Status MakeEmptyStore(const std::string& directory) {
-  if (std::error_code error; IsNameTaken(directory)) {
-    return fs::is_directory(directory, error) ? absl::OkStatus() : RefuseToReplace(directory);
-  }
-  engine::file::Options options;
-  options.dir = directory;
-  absl::Status opened = engine::file::Open(schemas::Streams(), std::move(options)).status();
-  if (std::error_code error; !opened.ok()) {
-    fs::remove_all(directory, error);
-  }
-  return opened;
-}
-
 JsonArray Prerequisites(const Setup& setup) {
   JsonArray notes;
   if (setup.is_behind_proxy()) {
@@ -207,6 +191,7 @@ void PrintInstallation(const JsonValue& result, std::ostream& out) {
 absl::Status Initialize(const InitFlags& flags, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(const Target target, FindTarget(flags.directory));
   ASSIGN_OR_RETURN(Setup setup, ReadSetup(flags, target.directory));
+  setup.insecure_tls = flags.insecure_tls;
   if (target.service) {
     setup.is_service = true;
     setup.data_dir = kServiceData;
@@ -222,6 +207,7 @@ absl::Status Initialize(const InitFlags& flags, Format format, std::ostream& out
   }
   NewFiles made;
   JsonArray written;
+  written.emplace_back("halo.yaml");
   for (const File& file : files) {
     if (!StaysAsItIs(flags, target, file.name)) {
       RETURN_IF_ERROR(WriteOne(target, file, made));
@@ -229,9 +215,9 @@ absl::Status Initialize(const InitFlags& flags, Format format, std::ostream& out
     }
   }
   ASSIGN_OR_RETURN(const JsonArray warnings, CheckWrittenPolicy(setup));
-  if (!target.service && setup.database_url.empty()) {
-    RETURN_IF_ERROR(MakeEmptyStore(setup.data_dir));
-  }
+  // The store comes after every check, because nothing takes it back.
+  ASSIGN_OR_RETURN(setup.store_id, MakeStore(setup));
+  RETURN_IF_ERROR(WriteOne(target, {"halo.yaml", ServerSettings(setup)}, made));
   made.Keep();
   const JsonObject result{{"directory", setup.directory},
                           {"files", written},
@@ -270,6 +256,8 @@ void AddInitCommand(Command& halo) {
   command.Add("--database-url-file", &flags.database_url_file,
               "a file with a Postgres URL, which is copied (none: DIR/data keeps the data)",
               {.value_name = "FILE"});
+  command.Add("--database-insecure-tls", &flags.insecure_tls,
+              "allow a database on another host without sslmode=verify-full");
   command.Add("--kind", &flags.kinds,
               "a kind of resource of your own, and the adapters that it waits for; repeat it",
               {.one_at_a_time = true, .value_name = "KIND[:ADAPTER,...]"});

@@ -25,6 +25,7 @@ struct InitFlags {
   std::vector<std::string> admin_groups;
   std::vector<std::string> allowed_domains;
   std::optional<std::string> database_url_file;
+  bool insecure_tls = false;
   std::vector<std::string> kinds;
   bool no_stock_kinds = false;
 };
@@ -41,6 +42,8 @@ struct Setup {
   std::vector<std::string> admin_groups;
   std::vector<std::string> allowed_domains;
   std::string database_url;
+  bool insecure_tls = false;
+  std::string store_id;  // It is empty if a store that was there already has none yet.
   std::vector<projections::EntityDescriptor> kinds;
   bool has_stock_kinds = true;
   bool is_service = false;  // halo.service will run the server.
@@ -59,7 +62,12 @@ struct File {
   bool is_secret = false;
 };
 
-// Returns all files, with new keys and tokens.
+// Returns all files but halo.yaml, with new keys and tokens.
 absl::StatusOr<std::vector<File>> FilesOf(const Setup& setup);
+// Returns the text of halo.yaml.
+std::string ServerSettings(const Setup& setup);
+
+// Makes the store unless it exists, and returns its id. Blocks.
+absl::StatusOr<std::string> MakeStore(const Setup& setup);
 
 }  // namespace api::cli::init

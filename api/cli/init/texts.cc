@@ -156,7 +156,7 @@ variants:
   - {name: control, weight: 90, control: true}
   - {name: larger, weight: 10, routes: {default: {upstream: main, model: large-1}}}
 metrics:
-  primary: {metric: error_rate, direction: decrease}
+  primary: {metric: halo.api.error_rate, direction: decrease}
 stopping: {method: msprt, alpha: 0.05, minSamples: 500}
 )"},
     {"rollouts.yaml", R"(# A Rollout widens a change in steps, and a gate can hold a step back.
@@ -201,8 +201,18 @@ std::string StoreSettings(const Setup& setup) {
   return absl::StrFormat(
       "  # Any number of replicas may share the database. Each applies pending migrations.\n"
       "  database_url_file: %s\n"
-      "  auto_migrate: true\n",
-      YamlString(setup.PathOf("database-url")));
+      "  auto_migrate: true\n%s",
+      YamlString(setup.PathOf("database-url")),
+      setup.insecure_tls ? "  database_insecure_tls: true\n" : "");
+}
+
+std::string ExpectedStoreSetting(const Setup& setup) {
+  if (setup.store_id.empty()) {
+    return "";
+  }
+  return "  # The server refuses an empty store and any other, which would lack your kills.\n"
+         "  expect_store: " +
+         YamlString(setup.store_id) + "\n";
 }
 
 std::string KindSettings(const Setup& setup) {
@@ -214,27 +224,6 @@ std::string KindSettings(const Setup& setup) {
                           YamlListOf(kind.required_adapters));
   }
   return text;
-}
-
-std::string ServerSettings(const Setup& setup) {
-  const UrlOrigin listener = OriginOfUrl(setup.is_behind_proxy() ? kLocalUrl : setup.url);
-  const auto path = [&setup](const char* name) { return YamlString(setup.PathOf(name)); };
-  return Substitute(kServerSettings,
-                    {{"@HOST@", YamlString(listener.host)},
-                     {"@PORT@", listener.port},
-                     {"@LEVEL@", setup.is_service || setup.is_behind_proxy() ? "info" : "warn"},
-                     {"@CERTIFICATE@", path("tls.crt")},
-                     {"@KEY@", path("tls.key")},
-                     {"@STORE@", StoreSettings(setup)},
-                     {"@POLICY@", path("policy")},
-                     {"@OPERATORS@", path("admin-tokens")},
-                     {"@PORTAL@", path("portal.json")},
-                     {"@GATEWAY@", path("gateway-token")},
-                     {"@KILL@", path("kill.pem")},
-                     {"@WORKLOAD@", path("workload.pem")},
-                     {"@AUDIT@", path("audit.pem")},
-                     {"@PROXY@", setup.is_behind_proxy() ? kProxySettings : ""},
-                     {"@KINDS@", KindSettings(setup)}});
 }
 
 std::string PortalSettings(const Setup& setup) {
@@ -276,10 +265,30 @@ std::string NewPrivateKeyPem() {
 
 }  // namespace
 
+std::string ServerSettings(const Setup& setup) {
+  const UrlOrigin listener = OriginOfUrl(setup.is_behind_proxy() ? kLocalUrl : setup.url);
+  const auto path = [&setup](const char* name) { return YamlString(setup.PathOf(name)); };
+  return Substitute(kServerSettings,
+                    {{"@HOST@", YamlString(listener.host)},
+                     {"@PORT@", listener.port},
+                     {"@LEVEL@", setup.is_service || setup.is_behind_proxy() ? "info" : "warn"},
+                     {"@CERTIFICATE@", path("tls.crt")},
+                     {"@KEY@", path("tls.key")},
+                     {"@STORE@", StoreSettings(setup) + ExpectedStoreSetting(setup)},
+                     {"@POLICY@", path("policy")},
+                     {"@OPERATORS@", path("admin-tokens")},
+                     {"@PORTAL@", path("portal.json")},
+                     {"@GATEWAY@", path("gateway-token")},
+                     {"@KILL@", path("kill.pem")},
+                     {"@WORKLOAD@", path("workload.pem")},
+                     {"@AUDIT@", path("audit.pem")},
+                     {"@PROXY@", setup.is_behind_proxy() ? kProxySettings : ""},
+                     {"@KINDS@", KindSettings(setup)}});
+}
+
 absl::StatusOr<std::vector<File>> FilesOf(const Setup& setup) {
   const auto token = [] { return engine::ToHex(RandomBytes(32)) + "\n"; };
-  std::vector<File> files = {{"halo.yaml", ServerSettings(setup)},
-                             {"portal.json", PortalSettings(setup)},
+  std::vector<File> files = {{"portal.json", PortalSettings(setup)},
                              {"admin-tokens", "operator:" + token(), true},
                              {"gateway-token", token(), true},
                              {"session-key", token(), true}};

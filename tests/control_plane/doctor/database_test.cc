@@ -19,7 +19,7 @@ class ForeignPostgresTest : public testing::Test {
       Must(cluster.CreateRole(role));
     }
     Run("alter database " + Database() + " owner to their_owner");
-    ASSERT_THAT(Migrate(""), AllOf(StartsWith("0 "), Not(HasSubstr("cure"))));
+    ASSERT_THAT(Migrate("", "--new-store"), AllOf(StartsWith("0 "), Not(HasSubstr("cure"))));
   }
 
   void Run(const std::string& sql) const { Must(support::Sql(url_, sql)); }

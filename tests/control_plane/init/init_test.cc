@@ -1,6 +1,7 @@
 // `halo init`, and the servers that start from what it writes.
 
 #include "api/cli/init/setup.h"
+#include "api/policy/evidence/queries.h"
 #include "tests/control_plane/init/fixture.h"
 
 namespace plane::setting_up {
@@ -54,6 +55,7 @@ TEST_P(InitTest, SecretsArePrivateAndThePolicyHasEachKindAndNoIssue) {
 
 TEST_P(InitTest, BadInputIsNamedAndLeavesNothingBehind) {
   Write("two-lines", "hush\nhush\n");
+  Write("absent", support::SharedCluster().Url("absent"));
   const std::string provider = "--issuer https://login.example.com --client-id halo ";
   for (const auto& [given, refusal] : std::map<std::string, std::string>{
            {"--url http://halo.example.com", "--url must be an https URL"},
@@ -71,6 +73,7 @@ TEST_P(InitTest, BadInputIsNamedAndLeavesNothingBehind) {
            {provider + "--client-secret-file two-lines", "must be one line"},
            {"--database-url-file two-lines", "postgresql://"},
            {"--database-url-file missing", "cannot read missing"},
+           {"--database-url-file absent", "cannot make the store"},
            {"--kind database", "--kind must be"},
            {"--kind Cluster", "Cluster: kind is registered twice"},
            {"--kind Database:a,a", "Database"}}) {
@@ -108,6 +111,8 @@ TEST_P(InitTest, ATerminalGetsQuestionsAndShowsNoSecret) {
   ended.Answer("8080]: ", "\x04");
   EXPECT_THAT(ended.Until("exit 1."), HasSubstr("nothing was written"));
 
+  const std::string database =
+      Must(support::SharedCluster().CreateDatabase("init")) + "&password=hush";
   OnTerminal terminal(InShell("halo init acme"));
   terminal.Answer("8080]: ", "halo.example.com\n");
   terminal.Answer("8080]: ", "https://halo.example.com\n");
@@ -116,15 +121,14 @@ TEST_P(InitTest, ATerminalGetsQuestionsAndShowsNoSecret) {
   terminal.Answer("public client]: ", "hush\n");
   terminal.Answer("admins [none]: ", "Platform Team\n");
   terminal.Answer("[any]: ", "\n");
-  terminal.Answer("local files]: ", "postgresql://halo:hush@localhost/halo\n");
+  terminal.Answer("local files]: ", database + "\n");
   terminal.Answer("adapters [yes]: ", "never\n");
   terminal.Answer("adapters [yes]: ", "No\n");
   EXPECT_THAT(terminal.Until("exit 0."),
               testing::AllOf(HasSubstr("This must be an https URL"), HasSubstr("Platform Team"),
                              HasSubstr("This must be yes or no"), Not(HasSubstr("hush"))));
   EXPECT_THAT(Read("acme/halo.yaml"), HasSubstr("\nentities: []\n"));
-  EXPECT_EQ(Read("acme/client-secret") + Read("acme/database-url"),
-            "hush\npostgresql://halo:hush@localhost/halo\n");
+  EXPECT_EQ(Read("acme/client-secret") + Read("acme/database-url"), "hush\n" + database + "\n");
   EXPECT_THAT(Read("acme/policy/halos.yaml"), HasSubstr("adminGroups: [\"Platform Team\"]"));
 }
 
@@ -153,6 +157,38 @@ TEST_P(InitTest, WithoutTheStockKindsOnlyOnesOwnAreServed) {
   EXPECT_THAT(server->Stderr(), Not(HasSubstr(R"("level":"warn)")));
 }
 
+TEST_P(InitTest, TheExampleExperimentHasAMetricThatGatewaysReport) {
+  ASSERT_THAT(Sh("halo init acme"), StartsWith("0 "));
+  const std::string metric = Sh("grep -o 'metric: [^,]*' acme/policy/experiments.yaml | xargs");
+  EXPECT_THAT(api::evidence::SourcesOf(metric.substr(10, metric.size() - 11)),
+              testing::Contains("gateway"));
+}
+
+TEST_P(InitTest, AServerServesNeitherAnUnmountedVolumeNorAnotherStore) {
+  ASSERT_THAT(Sh("halo init acme --url " + address.url()), StartsWith("0 "));
+  const std::string id = Sh("halo store id --data-dir acme/data").substr(2, 36);
+  EXPECT_THAT(Read("acme/halo.yaml"), testing::ContainsRegex("expect_store: \"?" + id));
+  ASSERT_EQ(Sh("mv acme/data volume && mkdir acme/data"), "0 ");
+  const std::string serve = "timeout 50 halo-server serve --listen " + address.text();
+  for (const std::string& command :
+       {serve + " --config acme/halo.yaml", serve + " --data-dir acme/data --expect-store " + id,
+        serve + " --data-dir acme/data --audit-signing-key-file acme/audit.pem",
+        std::string("halo-server migrate --data-dir acme/data")}) {
+    EXPECT_THAT(Sh(command), testing::AllOf(StartsWith("1 "), HasSubstr("acme/data has no store")));
+    ASSERT_TRUE(std::filesystem::is_empty(PathOf("acme/data"))) << command;
+  }
+  EXPECT_EQ(Sh("for i in 1 2; do halo-server migrate --new-store --data-dir acme/data; done"),
+            "0 made a store in acme/data\nnothing to apply\n");
+  const auto server = Serve("--config $here/acme/halo.yaml");
+  EXPECT_THAT(Sh("curl -s " + address.url() + "/readyz"), HasSubstr("belongs to store " + id));
+}
+
+TEST_P(InitTest, AStoreThatIsThereAlreadyStaysAndIsExpected) {
+  ASSERT_THAT(Sh("halo init first && mkdir acme && mv first/data acme && halo init acme"),
+              StartsWith("0 "));
+  EXPECT_EQ(Sh("grep -h expect_store */halo.yaml | uniq -d | wc -l"), "0 1\n");
+}
+
 class InitOnPostgresTest : public AsUser {};
 ON_STORES(InitOnPostgresTest, "Postgres");
 
@@ -167,8 +203,16 @@ TEST_P(InitOnPostgresTest, TheDataMovesToADatabaseAndTwoReplicasWithoutAnEdit) {
   Must(first->Wait(Patience()));
   ASSERT_THAT(Sh("halo-server migrate --config acme/halo.yaml --database-url-file owner-url && "
                  "halo-server import --config acme/halo.yaml --from-data-dir acme/data "
-                 "--database-url-file url && rm -r acme/data"),
+                 "--database-url-file url"),
               StartsWith("0 "));
+  for (const char* command :
+       {"serve --config acme/halo.yaml", "import --from-data-dir acme/data --data-dir again"}) {
+    EXPECT_THAT(Sh(std::string("timeout 50 halo-server ") + command),
+                testing::AllOf(StartsWith("1 "), HasSubstr("an import has moved the store")));
+  }
+  EXPECT_EQ(Sh("rm acme/data/moved; halo-server migrate --data-dir acme/data"),
+            "0 nothing to apply\n");
+  ASSERT_EQ(Sh("rm -r acme/data"), "0 ");
   const std::string shared = "--config $here/acme/halo.yaml --database-url-file $here/url";
   const support::ReservedAddress other;
   first = Serve(shared);
@@ -176,6 +220,22 @@ TEST_P(InitOnPostgresTest, TheDataMovesToADatabaseAndTwoReplicasWithoutAnEdit) {
   EXPECT_THAT(Sh("halo kills --server " + other.url()), HasSubstr("new-checkout"));
   EXPECT_THAT(Sh("halo doctor --config acme/halo.yaml --database-url-file url"), HasSubstr("ok "));
   EXPECT_FALSE(std::filesystem::exists(PathOf("acme/data")));
+}
+
+TEST_P(InitOnPostgresTest, OnlyInitAndNewStoreMakeAStoreInAnEmptyDatabase) {
+  Write("url", Must(support::SharedCluster().CreateDatabase("first")));
+  ASSERT_THAT(Sh("halo init acme --database-url-file url --url " + address.url()),
+              StartsWith("0 "));
+  EXPECT_THAT(Read("acme/halo.yaml"),
+              HasSubstr(Sh("halo store id --database-url-file url").substr(2, 36)));
+  Write("acme/database-url", Must(support::SharedCluster().CreateDatabase("empty")));
+  for (const std::string command : {"serve", "migrate"}) {
+    EXPECT_THAT(Sh("timeout 50 halo-server " + command + " --config acme/halo.yaml"),
+                testing::AllOf(StartsWith("1 "), HasSubstr("the database has no store"),
+                               HasSubstr("halo-server migrate --new-store")));
+  }
+  EXPECT_THAT(Sh("halo-server migrate --new-store --config acme/halo.yaml"),
+              StartsWith("0 applied 0001"));
 }
 
 TEST_P(InitOnPostgresTest, ReplicasStartFromOneFileThatNamesTheDatabase) {

@@ -1,0 +1,74 @@
+#include "api/main/new_store.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+
+#include <fcntl.h>
+
+#include "api/main/unimported.h"
+#include "engine/base/disk.h"
+#include "engine/base/guard.h"
+#include "engine/base/owner.h"
+#include "engine/base/status_macros.h"
+#include "engine/file/file.h"
+#include "engine/sqlite/load.h"
+#include "schemas/streams.h"
+
+namespace api {
+namespace {
+
+constexpr char kMovedMark[] = "/moved";
+
+}  // namespace
+
+bool MayMakeStore(const Settings& settings) {
+  constexpr std::array kOfOneStore = {"killswitch-key-file", "workload-key-file",
+                                      "audit-signing-key-file", "expect-store"};
+  return std::ranges::none_of(kOfOneStore, [&settings](const char* flag) {
+    const auto value = settings.Find(flag);
+    return GUARD_AGAINST("start.makes-no-store", value && !value->text.empty());
+  });
+}
+
+absl::Status CheckDataDirectory(const std::string& dir, bool may_make_store) {
+  if (std::error_code error; std::filesystem::exists(dir + kMovedMark, error)) {
+    return absl::FailedPreconditionError(
+        "an import has moved the store out of " + dir +
+        ", which lacks all later kills and revocations; use the import's target, or remove " + dir +
+        kMovedMark + " if nobody has used that");
+  }
+  if (!may_make_store && !engine::sqlite::HoldsStore(dir)) {
+    return absl::FailedPreconditionError(
+        dir +
+        " has no store, and a new one would lack all kills and revocations; mount its volume or "
+        "restore a backup, or for a first installation run `halo-server migrate --new-store "
+        "--data-dir " +
+        dir + "`");
+  }
+  return absl::OkStatus();
+}
+
+absl::Status MarkAsMoved(const std::string& dir) {
+  const std::string path = dir + kMovedMark;
+  const engine::Fd mark(open(path.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
+  const engine::Fd folder(open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (mark.get() < 0 || engine::SystemDisk().Sync(folder.get()) != 0) {
+    return engine::DiskError("making " + path);
+  }
+  engine::LeaveToOwner(path);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> MigrateDataDirectory(const std::string& dir, bool is_new_store) {
+  RETURN_IF_ERROR(CheckNoHalosDataBeside(dir));
+  RETURN_IF_ERROR(CheckDataDirectory(dir, is_new_store));
+  // The server converts an older format when it opens the directory.
+  if (engine::sqlite::HoldsStore(dir)) {
+    return "nothing to apply\n";
+  }
+  RETURN_IF_ERROR(engine::file::Open(schemas::Streams(), {.dir = dir}).status());
+  return "made a store in " + dir + "\n";
+}
+
+}  // namespace api
