@@ -109,8 +109,7 @@ void Report::LeaveOut(std::uint64_t count, const std::string& what) {
 }
 
 std::string OnOneLine(std::string text) {
-  std::ranges::replace_if(
-      text, [](unsigned char c) { return c < ' '; }, ' ');
+  std::ranges::replace_if(text, [](unsigned char c) { return c < ' '; }, ' ');
   return text;
 }
 

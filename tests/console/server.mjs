@@ -116,11 +116,11 @@ export class Server {
     // A server with a signing key makes no store.
     if (!this.child && this.flags.some((flag) => flag.includes('-key-file='))) {
       const store = this.flags.find((flag) => /^--(data-dir|database-url-file)=/.test(flag));
-      execFileSync(process.env.SERVER, ['migrate', '--new-store', store ?? '--data-dir=halo-data'], {
-        cwd: this.folder,
-        env: {},
-        stdio: 'pipe',
-      });
+      execFileSync(
+        process.env.SERVER,
+        ['migrate', '--new-store', store ?? '--data-dir=halo-data'],
+        { cwd: this.folder, env: {}, stdio: 'pipe' },
+      );
     }
     ({ child: this.child } = await start(
       [

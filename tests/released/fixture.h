@@ -274,8 +274,7 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
 
 inline std::string NameOf(const testing::TestParamInfo<ReleasedStoreTest::ParamType>& store) {
   std::string name = std::get<0>(store.param) + "_" + std::get<1>(store.param);
-  std::ranges::replace_if(
-      name, [](char c) { return c == '.' || c == '-'; }, '_');
+  std::ranges::replace_if(name, [](char c) { return c == '.' || c == '-'; }, '_');
   return name;
 }
 

@@ -5,6 +5,7 @@
 #include "api/import/hyperfleet.h"
 #include "api/import/hyperfleet_tables.h"
 #include "api/import/import.h"
+#include "engine/base/log_sink.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/foreign.h"
 #include "engine/postgres/inspect.h"
@@ -37,10 +38,14 @@ absl::StatusOr<std::string> MakeStoreInDatabase(const Setup& setup) {
   options.insecure_tls = setup.insecure_tls;
   options.connect_attempts = 1;
   options.application_name = "halo";
+  // The error tells of a database that is away, so the log need not.
+  engine::SetLogSink([](engine::Severity, std::string_view) {});
+  const absl::StatusOr<engine::Catalogue> stored = engine::postgres::ReadCatalogue(options);
+  engine::SetLogSink({});
+  RETURN_IF_ERROR(absl::IsUnavailable(stored.status()) ? stored.status()
+                                                       : schemas::CheckServerStore(stored));
   // Connections that share these warn only once of the database's settings.
   options.stats = std::make_shared<engine::postgres::Stats>();
-  RETURN_IF_ERROR(
-      schemas::CheckServerStore(engine::postgres::ReadCatalogue(options, options.stats)));
   RETURN_IF_ERROR(engine::postgres::Migrate(options).status());
   // HyperFleet's resources can be imported only into a store without any record.
   ASSIGN_OR_RETURN(const auto tables, engine::postgres::BeginForeign(options, /*writes=*/false));

@@ -168,7 +168,7 @@ TEST_P(InitTest, AServerServesNeitherAnUnmountedVolumeNorAnotherStore) {
   ASSERT_THAT(Sh("halo init acme --url " + address.url()), StartsWith("0 "));
   const std::string id = Sh("halo store id --data-dir acme/data").substr(2, 36);
   EXPECT_THAT(Read("acme/halo.yaml"), testing::ContainsRegex("expect_store: \"?" + id));
-  ASSERT_EQ(Sh("mv acme/data volume && mkdir acme/data"), "0 ");
+  ASSERT_EQ(Sh("mv acme/data volume && mkdir -m 700 acme/data"), "0 ");
   const std::string serve = "timeout 50 halo-server serve --listen " + address.text();
   for (const std::string& command :
        {serve + " --config acme/halo.yaml", serve + " --data-dir acme/data --expect-store " + id,
@@ -224,8 +224,9 @@ TEST_P(InitOnPostgresTest, TheDataMovesToADatabaseAndTwoReplicasWithoutAnEdit) {
 
 TEST_P(InitOnPostgresTest, OnlyInitAndNewStoreMakeAStoreInAnEmptyDatabase) {
   Write("url", Must(support::SharedCluster().CreateDatabase("first")));
-  ASSERT_THAT(Sh("halo init acme --database-url-file url --url " + address.url()),
-              StartsWith("0 "));
+  ASSERT_THAT(
+      Sh("halo init acme --database-url-file url --database-insecure-tls --url " + address.url()),
+      StartsWith("0 "));
   EXPECT_THAT(Read("acme/halo.yaml"),
               HasSubstr(Sh("halo store id --database-url-file url").substr(2, 36)));
   Write("acme/database-url", Must(support::SharedCluster().CreateDatabase("empty")));

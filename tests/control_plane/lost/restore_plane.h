@@ -36,8 +36,7 @@ class RestorePlane : public LostPlane {
   }
 
   // Returns when the recovery is over. `before_start` runs only on files.
-  void Restore(
-      std::size_t backup, const std::function<void()>& before_start = [] {}) {
+  void Restore(std::size_t backup, const std::function<void()>& before_start = [] {}) {
     EXPECT_EQ(a().Get("/api/v1/audit").status, 200);
     if (cluster_ == nullptr) {
       Must(a().server->Stop());
