@@ -20,6 +20,7 @@
 #include "api/main/export_command.h"
 #include "api/main/import_command.h"
 #include "api/main/mirror_config.h"
+#include "api/main/new_store.h"
 #include "api/main/serve_config.h"
 #include "api/main/settings.h"
 #include "api/main/shutdown_limit.h"
@@ -106,12 +107,18 @@ class Flags {
   std::vector<std::pair<std::string, CLI::Option*>> options_;
 };
 
-absl::Status MigrateFirst(const ServeConfig& config) {
+absl::Status MigrateFirst(const ServeConfig& config, bool may_make_store) {
   if (!config.auto_migrate) {
     return absl::OkStatus();
   }
-  ASSIGN_OR_RETURN(const std::vector<std::string> applied,
-                   engine::postgres::Migrate(config.direct_database));
+  std::vector<std::string> applied;
+  if (may_make_store) {
+    ASSIGN_OR_RETURN(applied, engine::postgres::Migrate(config.direct_database));
+  } else {
+    ASSIGN_OR_RETURN(const auto store, engine::postgres::MigrateStore(config.direct_database, "",
+                                                                      /*is_new_store=*/false));
+    applied = store.applied;
+  }
   for (const std::string& name : applied) {
     engine::Log(engine::Severity::kInfo, "applied migration", {{"migration", name}});
   }
@@ -148,6 +155,7 @@ absl::StatusOr<std::unique_ptr<engine::Engine>> OpenEngine(const Settings& setti
       return engine::memory::Open(schemas::Streams());
     case Backend::kFile: {
       RETURN_IF_ERROR(CheckNoHalosDataBeside(config.data_dir));
+      RETURN_IF_ERROR(CheckDataDirectory(config.data_dir, MayMakeStore(settings)));
       RETURN_IF_ERROR(schemas::CheckServerStore(engine::file::ReadCatalogue(config.data_dir)));
       engine::file::Options options;
       options.dir = config.data_dir;
@@ -160,7 +168,7 @@ absl::StatusOr<std::unique_ptr<engine::Engine>> OpenEngine(const Settings& setti
   // Open would wait for the database a second time. It explains other failures better.
   RETURN_IF_ERROR(absl::IsUnavailable(stored.status()) ? stored.status()
                                                        : schemas::CheckServerStore(stored));
-  RETURN_IF_ERROR(MigrateFirst(config));
+  RETURN_IF_ERROR(MigrateFirst(config, MayMakeStore(settings)));
   ASSIGN_OR_RETURN(auto engine, engine::postgres::Open(schemas::Streams(), config.database));
   RETURN_IF_ERROR(HandleHyperFleetTables(settings, config.direct_database, engine->journal()));
   return engine;
@@ -282,6 +290,11 @@ int RunMigrate(const Settings& settings) {
   if (!config.ok()) {
     return FailOfSettings(config.status());
   }
+  if (!config->data_dir.empty()) {
+    const auto report = MigrateDataDirectory(config->data_dir, config->new_store);
+    std::fputs(report.value_or("").c_str(), stdout);
+    return report.ok() ? 0 : Fail(report.status(), kFailure);
+  }
   const auto store =
       engine::postgres::MigrateStore(config->database, config->grant_to, config->new_store);
   if (!store.ok()) {
@@ -363,7 +376,7 @@ int Main(int argc, char** argv) {
       "Every flag can also be given as HALO_<FLAG> in the environment.\n"
       "example: halo-server serve --listen 127.0.0.1:8080 --database-url-file url.txt");
   const Flags serve_flags(*serve, kServeCommand);
-  CLI::App* migrate = app.add_subcommand("migrate", "bring the database's schema up to date");
+  CLI::App* migrate = app.add_subcommand("migrate", "make a store, or bring its schema up to date");
   migrate->footer("example: halo-server migrate --database-url-file url.txt --grant-to halo_app");
   const Flags migrate_flags(*migrate, kMigrateCommand);
   CLI::App* importer = app.add_subcommand(

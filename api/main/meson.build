@@ -7,7 +7,7 @@ main_lib = static_library('main_config',
         'serve_config.cc', 'settings.cc', 'shutdown_limit.cc', 'signals.cc',
         'tracing_config.cc', 'values.cc', 'variables.cc', 'yaml_reader.cc'),
   files('copy_ends.cc', 'export_command.cc', 'import_command.cc', 'unimported.cc'),
-  files('mirror_config.cc'),
+  files('mirror_config.cc', 'new_store.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,
   dependencies: [pch_dep, main_needs])

@@ -1,5 +1,6 @@
 #include "api/main/serve_config.h"
 
+#include <cstdlib>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -85,6 +86,17 @@ absl::Status CheckIdle(const Settings& settings, FlagEffect effect, std::string_
   return absl::OkStatus();
 }
 
+// Returns the directory below which snapshots are kept by default, or nothing if there is none.
+std::string CacheHome() {
+  for (const auto& [variable, below] :
+       {std::pair("XDG_STATE_HOME", "/halo"), {"HOME", "/.local/state/halo"}}) {
+    if (const char* path = std::getenv(variable); path != nullptr && path[0] == '/') {
+      return std::string(path) + below;
+    }
+  }
+  return "";
+}
+
 absl::Status ReadBackend(const Settings& settings, ServeConfig& config) {
   bool memory = false;
   RETURN_IF_ERROR(ReadBool(settings, "memory", memory));
@@ -115,6 +127,7 @@ absl::Status ReadBackend(const Settings& settings, ServeConfig& config) {
     return absl::OkStatus();
   }
   config.backend = Backend::kPostgres;
+  config.server.of<RecoveryCapability>().keeping.cache_home = CacheHome();
   ASSIGN_OR_RETURN(config.database, ReadDatabase(settings));
   ASSIGN_OR_RETURN(config.direct_database, ReadDirectDatabase(settings));
   return absl::OkStatus();
@@ -218,12 +231,16 @@ absl::StatusOr<ServeConfig> ReadServeConfig(const Settings& settings) {
 absl::StatusOr<MigrateConfig> ReadMigrateConfig(const Settings& settings) {
   MigrateConfig config;
   ASSIGN_OR_RETURN(const bool postgres, HasDatabase(settings));
+  RETURN_IF_ERROR(ReadBool(settings, "new-store", config.new_store));
   if (!postgres) {
-    return absl::InvalidArgumentError("migrate needs a database: give --database-url-file");
+    RETURN_IF_ERROR(ReadText(settings, "data-dir", config.data_dir));
+    if (config.data_dir.empty()) {
+      return absl::InvalidArgumentError("migrate needs --database-url-file or --data-dir");
+    }
+    return config;
   }
   ASSIGN_OR_RETURN(config.database, ReadDirectDatabase(settings));
   RETURN_IF_ERROR(ReadText(settings, "grant-to", config.grant_to));
-  RETURN_IF_ERROR(ReadBool(settings, "new-store", config.new_store));
   return config;
 }
 

@@ -46,6 +46,7 @@ struct MigrateConfig {
   engine::postgres::Options database;
   std::string grant_to;
   bool new_store = false;
+  std::string data_dir;  // It is empty if there is a database.
 };
 
 // The flags of the server and of its capabilities, bound to `config`.

@@ -23,7 +23,7 @@ HaloSite::HaloSite(HaloSiteOptions options, const support::PostgresCluster& post
       directory_(OrDie(support::PrivateDirectory::Make())) {
   constexpr char kRole[] = "halo_app";
   OrDie(postgres.CreateRole(kRole));
-  OrDie(support::RunToSuccess({{options_.program, "migrate", "--grant-to", kRole,
+  OrDie(support::RunToSuccess({{options_.program, "migrate", "--new-store", "--grant-to", kRole,
                                 "--database-url-file", OrDie(directory_->Write("owner", url_))}},
                               StepDeadline()));
   std::string url = support::WithRole(url_, kRole);

@@ -60,12 +60,18 @@ void SetLocal(pqxx::transaction_base& work, const char* name, const std::string&
 }
 
 absl::StatusOr<std::string> SchemaToUse(const Connection& connection, pqxx::transaction_base& work,
-                                        bool is_new_store) {
+                                        bool is_new_store, bool may_create) {
   if (!is_new_store) {
     ASSIGN_OR_RETURN(const std::optional<std::string> found, FindSchema(connection, work));
     if (found.has_value()) {
       return *found;
     }
+  }
+  if (!may_create) {
+    return absl::FailedPreconditionError(absl::StrFormat(
+        "the database has no store, and a new one would lack all kills and revocations; check the "
+        "URL or restore a backup, or for a first installation run %s",
+        CuresOfProgram().new_store));
   }
   return SchemaForNewStore(connection, work);
 }
@@ -190,6 +196,7 @@ struct Run {
   const std::string& grant_to;
   const MigrationLimits& limits;
   const bool is_new_store = false;
+  const bool may_create = true;
   const Deadline deadline = Deadline::After(limits.patience);
   // An earlier attempt may have committed these migrations, perhaps on the primary alone.
   std::vector<std::string> in_doubt = {};
@@ -229,7 +236,7 @@ absl::Status RunAll(Connection& connection, pqxx::transaction_base& work, Run& r
       GUARD("postgres.ddl-makes-way", false) ? run.limits.patience : run.limits.lock;
   SetLocal(work, "lock_timeout", Milliseconds(lock));
   SetLocal(work, "statement_timeout", Milliseconds(run.limits.statement));
-  ASSIGN_OR_RETURN(run.schema, SchemaToUse(connection, work, run.is_new_store));
+  ASSIGN_OR_RETURN(run.schema, SchemaToUse(connection, work, run.is_new_store, run.may_create));
   if (run.is_new_store) {
     RETURN_IF_ERROR(CheckStoreIsNew(work, run.schema, run.grant_to));
   }
@@ -312,7 +319,8 @@ absl::StatusOr<std::vector<std::string>> MigrateTo(const std::vector<Migration>&
 absl::StatusOr<MigratedStore> MigrateStore(const Options& options, const std::string& grant_to,
                                            bool is_new_store) {
   const MigrationLimits limits{.patience = options.migration_patience};
-  return RunPatiently({EmbeddedMigrations(), grant_to, limits, is_new_store}, options);
+  return RunPatiently({EmbeddedMigrations(), grant_to, limits, is_new_store, is_new_store},
+                      options);
 }
 
 absl::StatusOr<std::vector<std::string>> MigrateNewStore(const Options& options,

@@ -52,7 +52,8 @@ absl::StatusOr<std::vector<std::string>> Migrate(const Options& options,
 absl::StatusOr<std::vector<std::string>> MigrateNewStore(const Options& options,
                                                          const std::string& grant_to = "");
 
-// As Migrate or MigrateNewStore, and it also tells the store's schema.
+// As Migrate or MigrateNewStore, and it also tells the store's schema. Without `is_new_store` it
+// makes no store, and fails with kFailedPrecondition if there is none.
 struct MigratedStore {
   std::string schema;
   std::vector<std::string> applied;

@@ -219,7 +219,8 @@ class ImageRunTest(unittest.TestCase):
             kind["require_spec_schema"] = True
         (self.tmp / "config.yaml").write_text(yaml.safe_dump(settings))
         variables = {"HYPERFLEET_CONFIG": "/tmp/config.yaml", **self.postgres()}
-        run("unshare", "--net", *self.container(self.entrypoint[0], "migrate", **variables))
+        run("unshare", "--net", *self.container(self.entrypoint[0], "migrate", "--new-store",
+                                                **variables))
         with serving(*self.container(*self.entrypoint, **variables)) as shell:
             shell("curl -fsS 127.0.0.1:8080/readyz 127.0.0.1:9090/metrics")
             for kind in "Cluster", "Channel", "WifConfig":

@@ -228,7 +228,8 @@ TEST(HaloServerTest, AnEmptyDatabaseNeedsMigrating) {
       RunServer({"serve", "--listen", "127.0.0.1:0", "--database-url-file", url});
   EXPECT_EQ(refused.exit.code, 1);
   EXPECT_THAT(refused.err, HasSubstr("migrate"));
-  const Finished first = RunServer({"migrate", "--database-url-file", url});
+  EXPECT_THAT(RunServer({"migrate", "--database-url-file", url}).err, HasSubstr("--new-store"));
+  const Finished first = RunServer({"migrate", "--new-store", "--database-url-file", url});
   EXPECT_EQ(first.exit.code, 0) << first.err;
   EXPECT_THAT(first.out, HasSubstr("0001_init.sql"));
   const Finished second = RunServer({"migrate", "--database-url-file", url});

@@ -52,7 +52,7 @@ class EdgeValuesTest(MirrorCase):
     def test_nul_survives_each_store_and_the_files_of_halos(self):
         database = f"--database-url-file={Database(self.cleanup, self.postgres).file}"
         first = self.import_halos(HALOS_WITH_NUL)
-        run(SERVER, "migrate", database)
+        run(SERVER, "migrate", "--new-store", database)
         run(SERVER, "import", first.replace("--", "--from-", 1), database)
         folder = scratch(self.cleanup)
         run(SERVER, "export", database, f"--to-data-dir={folder}/halo")

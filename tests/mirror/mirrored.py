@@ -91,6 +91,7 @@ class Server:
                                                for name, token in TOKENS.items()))
         (folder / "gateway").write_text(os.urandom(32).hex())
         run("openssl", "genpkey", "-algorithm", "ed25519", "-out", folder / "kill.pem")
+        run(SERVER, "migrate", "--new-store", store)
         with self.log.open("w") as log:
             self.process = cleanup.enter_context(subprocess.Popen(
                 [SERVER, "serve", store, f"--listen=127.0.0.1:{self.port}", "--shutdown-delay=0",

@@ -120,8 +120,8 @@ void Site::Connect(int replica) {
 }
 
 void Site::Migrate(const std::string& database) const {
-  RunTool({program_, "migrate", "--database-url-file", Write("owner-url", database_.Url(database)),
-           "--grant-to", kServingRole});
+  RunTool({program_, "migrate", "--new-store", "--database-url-file",
+           Write("owner-url", database_.Url(database)), "--grant-to", kServingRole});
 }
 
 absl::StatusOr<plane::Answer> Site::Call(int replica, const support::HttpRequest& request,
@@ -277,6 +277,8 @@ void Site::Restore(const std::string& name) {
   RunTool({"pg_restore", "--single-transaction", "--dbname", database_.Url("restored"),
            directory_->path() + "/" + name});
   SwitchToRestored();
+  // The replicas that remember the lost writes may come late, and the others shall serve before.
+  static_cast<void>(Inspect({"recover", "confirm", "--reason=soak", "--yes"}));
 }
 
 void Site::Empty() {

@@ -1,5 +1,7 @@
 #include "tests/support/halo_server.h"
 
+#include <algorithm>
+#include <filesystem>
 #include <utility>
 
 #include <absl/strings/str_format.h>
@@ -23,9 +25,23 @@ absl::StatusOr<std::string> NewMigratedDatabase() {
   ASSIGN_OR_RETURN(const auto directory, PrivateDirectory::Make());
   ASSIGN_OR_RETURN(const std::string file, directory->Write("owner-url", url));
   RETURN_IF_ERROR(RunToSuccess({.argv = {Program("halo-server"), "migrate", "--database-url-file",
-                                         file, "--grant-to", kRole}},
+                                         file, "--grant-to", kRole, "--new-store"}},
                                StartDeadline()));
   return url;
+}
+
+// A server with a signing key makes no store.
+absl::Status MakeStoreForKeys(const TestStore& store, const std::vector<std::string>& flags) {
+  const auto names_key = [](const std::string& flag) {
+    return flag.find("-key-file") != std::string::npos;
+  };
+  if (store.data_dir().empty() || std::ranges::none_of(flags, names_key) ||
+      std::filesystem::exists(store.data_dir() + "/halo.db")) {
+    return absl::OkStatus();
+  }
+  return RunToSuccess(
+      {.argv = {Program("halo-server"), "migrate", "--new-store", "--data-dir", store.data_dir()}},
+      StartDeadline());
 }
 
 // Never destroyed, because a static store may end after it would.
@@ -76,9 +92,9 @@ absl::StatusOr<std::unique_ptr<TestStore>> TestStore::OnCluster(
   ASSIGN_OR_RETURN(store->owner_url_, cluster.CreateDatabase("halo"));
   ASSIGN_OR_RETURN(const std::string owner_file,
                    store->directory_->Write("owner-url", store->owner_url_));
-  RETURN_IF_ERROR(
-      RunToSuccess({.argv = {Program("halo-server"), "migrate", "--database-url-file", owner_file}},
-                   StartDeadline()));
+  RETURN_IF_ERROR(RunToSuccess({.argv = {Program("halo-server"), "migrate", "--database-url-file",
+                                         owner_file, "--new-store"}},
+                               StartDeadline()));
   ASSIGN_OR_RETURN(const std::string database,
                    SqlValue(store->owner_url_, "select current_database()"));
   store->url_ = url(database);
@@ -113,6 +129,12 @@ absl::StatusOr<std::unique_ptr<HaloServer>> HaloServer::Start(const TestStore& s
   // Older builds, which some tests run, ignore this variable but would refuse the flag.
   std::vector<std::string> variables = env;
   variables.emplace_back("HYPERFLEET_HEALTH_SHUTDOWN_DELAY=0");
+  // Unless the test names a place for snapshots, each start is that of a new machine.
+  if (std::ranges::none_of(env, [](const auto& one) { return one.starts_with("XDG_STATE_"); })) {
+    ASSIGN_OR_RETURN(server->state_, PrivateDirectory::Make());
+    variables.push_back("XDG_STATE_HOME=" + server->state_->path());
+  }
+  RETURN_IF_ERROR(MakeStoreForKeys(store, more));
   ASSIGN_OR_RETURN(server->process_, Process::Start({.argv = argv, .env = variables}));
   constexpr std::string_view kListening = "listening on ";
   ASSIGN_OR_RETURN(const std::string line,

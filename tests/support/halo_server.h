@@ -97,6 +97,7 @@ class HaloServer {
 
  private:
   ReservedAddress address_;
+  std::unique_ptr<PrivateDirectory> state_;  // It is the default place for snapshots.
   std::unique_ptr<Process> process_;
   std::string url_;
 };

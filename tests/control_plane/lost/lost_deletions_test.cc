@@ -43,9 +43,9 @@ class LostDeletionTest : public RestorePlane {
     }
     return rows;
   }
-  Answer ApplyById(const std::string& href) {
-    const std::string id =
-        projections::LostWrite::IdOf(schemas::kResourcesStream, href.substr(href.rfind('/') + 1));
+  Answer ApplyById(const std::string& href, const char* suffix = "") {
+    const std::string id = projections::LostWrite::IdOf(schemas::kResourcesStream,
+                                                        href.substr(href.rfind('/') + 1) + suffix);
     return a().Post("/api/v1/recovery/apply", R"({"ids":[")" + id + "\"]}");
   }
   void RequireAdapter(const std::string& delay) {
@@ -64,6 +64,41 @@ class LostDeletionTest : public RestorePlane {
   }
 };
 ON_STORES(LostDeletionTest, "Files");
+
+TEST_P(LostDeletionTest, ARecoverysOwnChangeIsNoConflictButAnothersStillIs) {
+  const std::string undone = AddWaiting("undone");
+  const std::string touched = AddWaiting("touched");
+  const std::string deleted = kind_cases::Create(a(), "deleted").At("/href");
+  const std::size_t backup = Save();
+  for (const std::string& href : {undone, touched}) {
+    TakeBack(href);
+    Change(href);
+  }
+  Change(deleted);
+  EXPECT_EQ(Send("DELETE", deleted).status, 202);
+  Restore(backup);
+  Label(touched);
+  for (const std::string& href : {undone, touched}) {
+    EXPECT_EQ(ApplyById(href, "/restore").Count("/applied"), 1);
+  }
+  EXPECT_EQ(ApplyById(undone).At("/conflicts"), "[]");
+  EXPECT_EQ(Summary(undone), "resized");
+  EXPECT_THAT(ApplyById(touched).At("/conflicts"), HasSubstr("has changed"));
+  EXPECT_EQ(Summary(touched), "as made, labelled");
+  EXPECT_EQ(ApplyById(deleted).At("/conflicts"), "[]");
+  EXPECT_EQ(ApplyById(deleted, "/uncertain").At("/conflicts"), "[]");
+  EXPECT_EQ(Summary(deleted), "resized, waiting");
+}
+
+TEST_P(LostDeletionTest, TheHistoryShowsThatAnAppliedPatchHasCancelledADeletion) {
+  const std::string href = AddWaiting("undone");
+  const std::size_t backup = Save();
+  TakeBack(href);
+  Change(href);
+  Restore(backup);
+  EXPECT_EQ(ApplyAll().At("/remaining"), "0");
+  EXPECT_THAT(a().Get(href + "/history").body, HasSubstr(R"("deletion":"cancelled")"));
+}
 
 TEST_P(LostDeletionTest, ALostRestoreCancelsTheDeletionWhateverElseHasChanged) {
   const std::string later = AddWaiting("later");
@@ -256,6 +291,7 @@ TEST_P(LostDeletionTest, ADeletionThatAnAdminHastenedStandsAgainstALostRestore) 
   Must(a().server->Stop());
   PutBack(std::to_string(backup));
   flags["cache-dir"] = PathOf("other");
+  ASSERT_EQ(Order("confirm").exit.code, 0);
   Start();
   DeleteNow(href);
   StartAs("cache");
