@@ -3,12 +3,15 @@
 #include <string>
 #include <utility>
 
+#include <absl/strings/str_format.h>
+
 #include "api/dispatch/client_lease.h"
 #include "api/dispatch/idempotency.h"
 #include "api/dispatch/intent.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
+#include "projections/digest_term.h"
 
 namespace api {
 namespace {
@@ -107,21 +110,34 @@ class MutationCommand final : public engine::Command {
     return response;
   }
 
-  engine::Position PositionAfter(const engine::CommandOutcome& outcome,
-                                 Decision::Version version) const {
+  const engine::Record* RecordIn(const engine::CommandOutcome& outcome,
+                                 engine::StreamId stream) const {
     for (const engine::Record& record : outcome.records) {
-      if (record.stream == version.stream && record.key == decision_.key) {
-        return (record.flags & engine::kTombstone) != 0 ? engine::Position::kBeforeFirst
-                                                        : record.position;
+      if (record.stream == stream && record.key == decision_.key) {
+        return &record;
       }
     }
-    return version.if_unchanged;
+    return nullptr;
+  }
+
+  static engine::Position PositionAfter(const engine::Record* record, Decision::Version before) {
+    if (record == nullptr) {
+      return before.position;
+    }
+    return (record->flags & engine::kTombstone) != 0 ? engine::Position::kBeforeFirst
+                                                     : record->position;
   }
 
   Response Tagged(Response response, const engine::CommandOutcome& outcome) const {
-    const engine::Position first = PositionAfter(outcome, decision_.versions[0]);
-    if (!decision_.key.empty() && first != engine::Position::kBeforeFirst) {
-      response.With("ETag", EntityTag(first, PositionAfter(outcome, decision_.versions[1])));
+    const auto& [first, second] = decision_.versions;
+    const engine::Record* record = RecordIn(outcome, first.stream);
+    const engine::Position position = PositionAfter(record, first);
+    if (!decision_.key.empty() && position != engine::Position::kBeforeFirst) {
+      const std::uint64_t digest =
+          record == nullptr ? first.digest
+                            : projections::DigestTerm(record->key, record->payload.view());
+      response.With("ETag", EntityTag(position, digest,
+                                      PositionAfter(RecordIn(outcome, second.stream), second)));
     }
     return response;
   }
@@ -169,9 +185,10 @@ std::unique_ptr<engine::Command> MakeCommand(Store& store, Call call,
                                            std::move(options));
 }
 
-std::string EntityTag(engine::Position resource, engine::Position status) {
-  return '"' + std::to_string(engine::Raw(resource)) + '-' + std::to_string(engine::Raw(status)) +
-         '"';
+std::string EntityTag(engine::Position resource, std::uint64_t digest, engine::Position status) {
+  return digest == 0 ? absl::StrFormat(R"("%d-%d")", engine::Raw(resource), engine::Raw(status))
+                     : absl::StrFormat(R"("%d-%d-%016x")", engine::Raw(resource),
+                                       engine::Raw(status), digest);
 }
 
 }  // namespace api

@@ -18,11 +18,14 @@ struct Decision {
   // The audit entry gets the client's address and the request id.
   engine::Proposal proposal = {};
 
-  // The response gets an ETag with the positions of `key` in both streams after the commit. It gets
-  // none if `key` is empty, or gone from the first stream.
+  // The response gets an ETag with the positions of `key` in both streams after the commit, and
+  // with the digest of its record in the first. It gets none if `key` is empty, or gone from the
+  // first stream.
   struct Version {
     engine::StreamId stream;
-    engine::Position if_unchanged;
+    // These two hold if the commit has no record of the key.
+    engine::Position position;
+    std::uint64_t digest = 0;
   };
   std::string key = {};
   std::array<Version, 2> versions = {};
@@ -56,8 +59,9 @@ std::unique_ptr<engine::Command> MakeCommand(Store& store, Call call,
                                              std::optional<engine::RetryKey> key, Mutation mutation,
                                              Responder responder, MutationOptions options);
 
-// `"17-0"`: the position of a resource's record, and of its status (0: none).
-std::string EntityTag(engine::Position resource,
+// Returns a tag such as `"17-0-5f0c2d9b7a31e648"`: the position of a resource's record, that of its
+// status (0: none), and the record's DigestTerm. A digest of 0 is left out.
+std::string EntityTag(engine::Position resource, std::uint64_t digest,
                       engine::Position status = engine::Position::kBeforeFirst);
 
 }  // namespace api

@@ -9,15 +9,13 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/quoting.h"
+#include "api/common/shortened.h"
 #include "api/http/problem.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
 
 namespace api {
 namespace {
-
-// Proxies refuse responses with long headers: nginx allows 4 KiB for all of them.
-constexpr std::size_t kMaxIgnoredBytes = 512;
 
 void AppendListItems(std::string_view list, std::vector<std::string_view>& items) {
   while (!list.empty()) {
@@ -40,27 +38,6 @@ Response RefuseRepeated(const Request& request, std::string_view name) {
   return RefuseRequest(request, ProblemCode::kValidation,
                        absl::StrFormat("%s is given more than once with different values", name),
                        name, "unique");
-}
-
-std::string IgnoredNames(const Request& request, const KnownParameters& known) {
-  std::vector<std::string_view> named;
-  std::string header;
-  for (const QueryParameter& parameter : request.query_parameters()) {
-    const auto is_in = [&parameter](const std::vector<std::string_view>& names) {
-      return std::ranges::find(names, parameter.name) != names.end();
-    };
-    if (parameter.name.empty() || is_in(known.single) || is_in(known.lists) || is_in(named)) {
-      continue;
-    }
-    named.emplace_back(parameter.name);
-    header += header.empty() ? "" : ", ";
-    const std::string name = PercentEncode(parameter.name);
-    if (header.size() + name.size() > kMaxIgnoredBytes) {
-      return header + "...";
-    }
-    header += name;
-  }
-  return header;
 }
 
 class AddedHeaderSink final : public AnswerSink {
@@ -115,6 +92,25 @@ bool HasEntityTag(const Request& request, std::string_view tag) {
   });
 }
 
+std::optional<Response> RefuseUnknown(const Request& request, const KnownParameters& known) {
+  for (const QueryParameter& parameter : request.query_parameters()) {
+    if (parameter.name.empty() || std::ranges::count(known.single, parameter.name) > 0 ||
+        std::ranges::count(known.lists, parameter.name) > 0 ||
+        !request.route().starts_with("/api/")) {
+      continue;
+    }
+    std::vector<std::string_view> names = known.single;
+    names.insert(names.end(), known.lists.begin(), known.lists.end());
+    std::ranges::sort(names);
+    const std::string name = ShortenedToBytes(PercentEncode(parameter.name), 100);
+    return RefuseRequest(request, ProblemCode::kValidation,
+                         absl::StrFormat("unknown parameter %s; this route takes %s", name,
+                                         names.empty() ? "none" : JoinTexts(names, ", ")),
+                         name);
+  }
+  return std::nullopt;
+}
+
 std::optional<Response> RefuseAmbiguous(const Request& request, const KnownParameters& known) {
   for (const std::string_view name : known.single) {
     if (!GUARD("parameters.once", HasOneValue(request, name))) {
@@ -133,14 +129,6 @@ std::optional<Response> RefuseAmbiguous(const Request& request, const KnownParam
 Responder WithHeader(std::string_view name, std::string value, Responder responder) {
   return Responder(std::make_shared<AddedHeaderSink>(
       HeaderField{std::string(name), std::move(value)}, std::move(responder)));
-}
-
-Responder ReportIgnored(const Request& request, const KnownParameters& known, Responder responder) {
-  std::string names = IgnoredNames(request, known);
-  if (names.empty()) {
-    return responder;
-  }
-  return WithHeader(kIgnoredParameters, std::move(names), std::move(responder));
 }
 
 }  // namespace api

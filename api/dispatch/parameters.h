@@ -1,7 +1,7 @@
 // Reads query parameters and repeated headers by the same rules on every route.
 //
 // A blank value counts as absent. A parameter with two different values is refused unless it is a
-// list. An unknown parameter is accepted, and the response names it in a header.
+// list. Halo's own APIs refuse an unknown parameter.
 //
 // Thread-safe; never blocks. Returned views point into the request.
 
@@ -16,9 +16,7 @@
 
 namespace api {
 
-inline constexpr std::string_view kIgnoredParameters = "X-Halo-Ignored-Parameters";
-
-// The query parameters that a route acts on. The names must outlive the route.
+// The query parameters that a route accepts. The names must outlive the route.
 struct KnownParameters {
   std::vector<std::string_view> single = {};
   std::vector<std::string_view> lists = {};  // These may be repeated.
@@ -36,13 +34,14 @@ std::vector<std::string_view> HeaderItems(const Request& request, std::string_vi
 // Whether `If-None-Match` lists the quoted `tag`, weak or not, or is `*`.
 bool HasEntityTag(const Request& request, std::string_view tag);
 
+// Returns a 400 response if the path is below /api/ and the request has a parameter that is not
+// known. The other routes speak OAuth, SCIM or OFREP, whose clients may add parameters.
+std::optional<Response> RefuseUnknown(const Request& request, const KnownParameters& known);
+
 // Returns a 400 response if a single-valued parameter or a cursor header has two different values.
 std::optional<Response> RefuseAmbiguous(const Request& request, const KnownParameters& known);
 
 // Returns a responder that adds the header to its response.
 Responder WithHeader(std::string_view name, std::string value, Responder responder);
-
-// Returns a responder that adds kIgnoredParameters if the request has unknown parameters.
-Responder ReportIgnored(const Request& request, const KnownParameters& known, Responder responder);
 
 }  // namespace api

@@ -223,8 +223,6 @@ JsonObject ComponentHeaders() {
           {"X-Halo-Cursor", header("A point in the store's history that covers this response, for "
                                    "`X-Halo-At-Least` and watches.",
                                    false)},
-          {kIgnoredParameters,
-           header("The query parameters that had no effect, separated by commas.", false)},
           {kDryRunHeader, header("`true` if the request was a dry run.", false)},
           {kFencedHeader, header("`true` if the term in `X-Halo-Fence` has ended.", false)},
           {kHasChildrenHeader,
@@ -242,7 +240,7 @@ JsonObject ComponentHeaders() {
 JsonObject ComponentResponses() {
   JsonObject responses;
   for (const Refused& refused : kRefused) {
-    JsonObject headers = HeadersOf({"X-Request-ID", "X-Halo-Cursor", "Vary", kIgnoredParameters});
+    JsonObject headers = HeadersOf({"X-Request-ID", "X-Halo-Cursor", "Vary"});
     if (refused.status == 401) {
       headers["WWW-Authenticate"] = Ref("headers", "WWW-Authenticate");
     }
@@ -270,8 +268,7 @@ JsonObject ComponentSecurity() {
 }
 
 JsonObject Success(std::string_view description, std::string_view schema, bool has_tag) {
-  JsonObject headers =
-      HeadersOf({"X-Request-ID", "X-Halo-Cursor", "X-Halo-Tx", kIgnoredParameters});
+  JsonObject headers = HeadersOf({"X-Request-ID", "X-Halo-Cursor", "X-Halo-Tx"});
   if (has_tag) {
     headers["ETag"] = Ref("headers", "ETag");
   }

@@ -155,6 +155,7 @@ JsonObject ChangeSchema() {
   return ObjectOf(
       "One change of a resource.",
       {{"position", Integer(1, "The position of the record in the stream `resources`.")},
+       {"etag", Text("The version after this change, for `If-Match`.")},
        {"tx", Integer(1, "The transaction that made it.")},
        {"time", Time("When.")},
        {"actor", Text("Who did it.")},
@@ -267,7 +268,7 @@ JsonObject RequestedReferences(const projections::EntityDescriptor* kind) {
 
 JsonObject CreateSchema(const projections::EntityDescriptor* kind, const KindSchemas& names) {
   return ObjectOf(
-      "The resource to create. Unknown members are ignored.",
+      "The resource to create. Members that the server sets are ignored, and unknown ones refused.",
       {{"kind", KindSchema(kind)},
        {"name", NameSchema(kind)},
        {"spec", SpecProperty(names)},
@@ -278,12 +279,13 @@ JsonObject CreateSchema(const projections::EntityDescriptor* kind, const KindSch
 }
 
 JsonObject PatchSchema(const projections::EntityDescriptor* kind, const KindSchemas& names) {
-  JsonObject schema =
-      ObjectOf("Each member replaces that part of the resource whole. Other members are refused.",
-               {{"spec", SpecProperty(names)},
-                {"labels", Labels()},
-                {"references", RequestedReferences(kind)}},
-               {});
+  JsonObject schema = ObjectOf(
+      "Each member replaces that part of the resource whole, unless the content type is "
+      "`application/merge-patch+json`. Other members are refused.",
+      {{"spec", SpecProperty(names)},
+       {"labels", Labels()},
+       {"references", RequestedReferences(kind)}},
+      {});
   schema["minProperties"] = 1;
   schema["additionalProperties"] = false;
   return schema;
@@ -360,7 +362,7 @@ JsonObject AdapterStatusSchema() {
 JsonObject AdapterReportSchema() {
   JsonObject adapter = Text("Who reports.");
   adapter["minLength"] = 1;
-  return ObjectOf("An adapter's status report. Unknown members are ignored.",
+  return ObjectOf("An adapter's status report. Unknown members are refused.",
                   {{"adapter", std::move(adapter)},
                    {"observed_generation", GenerationSchema(1, "The generation that it is about.")},
                    {"observed_time", Time("When it was observed: at most 30 minutes ago, at most 5 "

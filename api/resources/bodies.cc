@@ -8,9 +8,11 @@
 
 #include "api/common/json.h"
 #include "api/resources/body_members.h"
+#include "api/resources/merge_patch.h"
 #include "api/resources/problems.h"
 #include "api/resources/spec_check.h"
 #include "engine/base/utf8.h"
+#include "projections/resources/document.h"
 #include "projections/resources/rules.h"
 
 namespace api {
@@ -112,6 +114,11 @@ std::optional<Problem> ReadTarget(const JsonValue& value, const std::string& fie
                                   projections::RequestedTarget& target) {
   if (!value.is_object()) {
     return FieldProblem(field, field + ": a target must be an object with id and kind", "format");
+  }
+  // `halo get` prints a target with its name and its owner.
+  if (auto problem = RefuseUnknownMembers(value.get_object(), field + ".",
+                                          {"id", "kind", "href", "name", "owner_references"})) {
+    return problem;
   }
   const std::pair<std::string_view, std::string*> texts[] = {{"id", &target.id},
                                                              {"kind", &target.kind}};
@@ -232,6 +239,9 @@ std::variant<Problem, CreateBody> ParseCreate(std::string_view body, CreateBody 
   if (auto problem = ParseObject(body, object)) {
     return *std::move(problem);
   }
+  if (auto problem = RefuseUnknownMembers(object, "", projections::kResourceMembers)) {
+    return *std::move(problem);
+  }
   if (auto problem = read(object, create)) {
     return *std::move(problem);
   }
@@ -345,9 +355,29 @@ std::variant<Problem, PatchBody> ParsePatch(std::string_view body,
   return patch;
 }
 
+std::variant<Problem, PatchBody> ParseMergePatch(std::string_view body, const SpecSchemas& schemas,
+                                                 const projections::ResourceEntry* target) {
+  JsonObject object;
+  if (auto problem = ParseObject(body, object)) {
+    return *std::move(problem);
+  }
+  PatchBody patch;
+  if (target == nullptr) {
+    return patch;
+  }
+  MergeWithStored(*target, object);
+  if (auto problem = ReadPatch(object, nullptr, schemas, target, patch)) {
+    return *std::move(problem);
+  }
+  return patch;
+}
+
 std::variant<Problem, std::string> ParseForceDelete(std::string_view body) {
   JsonObject object;
   if (auto problem = ParseObject(body, object)) {
+    return *std::move(problem);
+  }
+  if (auto problem = RefuseUnknownMembers(object, "", {"reason"})) {
     return *std::move(problem);
   }
   std::string reason;

@@ -32,14 +32,14 @@ struct CreateBody {
   JsonValue tenancy;  // It is not checked, because that of some callers is ignored.
 };
 
-// A create request for `kind`. Checked in this order: JSON, the spec if there is one against its
-// schema, kind, name, spec, labels, size, references.
+// A create request for `kind`. Checked in this order: JSON, unknown members, the spec if there is
+// one against its schema, kind, name, spec, labels, size, references.
 std::variant<Problem, CreateBody> ParseTypedCreate(std::string_view body,
                                                    const projections::EntityDescriptor& kind,
                                                    const SpecSchemas& schemas);
 
-// A create request that names its kind. Checked in this order: JSON, spec, labels, that the kind
-// is known and not a child's, the spec against its schema, name, size, references.
+// A create request that names its kind. Checked in this order: JSON, unknown members, spec, labels,
+// that the kind is known and not a child's, the spec against its schema, name, size, references.
 std::variant<Problem, CreateBody> ParseRootCreate(std::string_view body,
                                                   const projections::Registry& registry,
                                                   const SpecSchemas& schemas);
@@ -58,6 +58,11 @@ std::variant<Problem, PatchBody> ParsePatch(std::string_view body,
                                             const projections::EntityDescriptor* kind,
                                             const SpecSchemas& schemas,
                                             const projections::ResourceEntry* target = nullptr);
+
+// Reads a merge patch as the replacement that it means for `target`. Without a target the result
+// changes nothing. The verdicts on the spec and the references are left to the rule.
+std::variant<Problem, PatchBody> ParseMergePatch(std::string_view body, const SpecSchemas& schemas,
+                                                 const projections::ResourceEntry* target);
 
 // The reason of a force-delete.
 std::variant<Problem, std::string> ParseForceDelete(std::string_view body);

@@ -3,8 +3,10 @@
 #include <string>
 #include <string_view>
 
+#include "api/dispatch/mutation.h"
 #include "engine/base/status_macros.h"
 #include "projections/resources/document.h"
+#include "projections/resources/rules.h"
 #include "schemas/codec.h"
 
 namespace api {
@@ -94,6 +96,8 @@ absl::Status WriteChange(const engine::Record& record, const projections::Regist
 absl::Status WriteHistoryItem(const engine::Record& record, const projections::Registry& registry,
                               JsonWriter& json) {
   json.Key("position").Uint(engine::Raw(record.position));
+  const auto version = projections::ResourceVersion::Of(record);
+  json.Key("etag").String(EntityTag(version.position, version.digest));
   json.Key("tx").Uint(engine::Raw(record.tx));
   json.Key("time").String(engine::FormatTimestamp(record.at));
   return WriteChange(record, registry, json);

@@ -116,12 +116,13 @@ std::optional<Problem> ReadReferenceFilter(const Request& request,
     return FieldProblem(type ? "reftargetid" : "reftype",
                         "ref_type and ref_target_id must be given together", "required");
   }
-  if (!type || kind == nullptr) {
+  if (!type) {
     return std::nullopt;
   }
   const bool is_known =
+      kind == nullptr ||
       std::ranges::find(kind->references, *type, &projections::ReferenceDescriptor::ref_type) !=
-      kind->references.end();
+          kind->references.end();
   if (!is_known) {
     return FieldProblem(
         "reftype", absl::StrFormat("%s has no reference type '%s'", kind->kind, *type), "enum");

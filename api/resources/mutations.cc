@@ -9,6 +9,7 @@
 #include "api/http/id_random.h"
 #include "api/http/trace.h"
 #include "api/resources/bodies.h"
+#include "api/resources/merge_patch.h"
 #include "api/resources/problems.h"
 #include "api/resources/report_body.h"
 #include "api/resources/resource_mutation.h"
@@ -47,7 +48,15 @@ bool IsOperatorWithDimensions(const Call& call, const TenantOptions& options) {
 // `target` is the resource as far as it is known, or null.
 Prepared ValidatePatch(const ResourceApi& api, RouteScope scope, const Call& call,
                        const projections::ResourceEntry* target) {
-  auto parsed = ParsePatch(call.request->body(), scope.kind, call.kinds->schemas, target);
+  const PatchType type = PatchTypeOf(*call.request);
+  if (type == PatchType::kUnsupported) {
+    return RefuseRequest(*call.request, ProblemCode::kValidation,
+                         "Content-Type must be application/json or application/merge-patch+json",
+                         "Content-Type", "enum");
+  }
+  const bool merges = type == PatchType::kMerge;
+  auto parsed = merges ? ParseMergePatch(call.request->body(), call.kinds->schemas, target)
+                       : ParsePatch(call.request->body(), scope.kind, call.kinds->schemas, target);
   if (auto* problem = std::get_if<Problem>(&parsed)) {
     return ProblemResponse(*call.request, *problem);
   }
@@ -60,12 +69,17 @@ Prepared ValidatePatch(const ResourceApi& api, RouteScope scope, const Call& cal
   patch.references = std::move(body.references);
   patch.actor = call.caller.actor;
   patch.invalid_spec = std::move(body.invalid_spec);
-  if (!DependsOnStoredSpec(patch, body.rests_on_stored, target, call.kinds->schemas)) {
+  if (!merges && !DependsOnStoredSpec(patch, body.rests_on_stored, target, call.kinds->schemas)) {
     return ResourceMutation{api, std::move(patch)};
   }
   const auto again = [api, scope](const Call& same, const projections::ResourceEntry& changed) {
     return ValidatePatch(api, scope, same, &changed);
   };
+  if (merges) {
+    return ResourceMutation{api, std::move(patch), std::nullopt, again,
+                            target == nullptr ? projections::ResourceVersion()
+                                              : projections::ResourceVersion::Of(*target)};
+  }
   return ResourceMutation{api, std::move(patch), std::string(SpecOf(target)), again};
 }
 
@@ -173,6 +187,7 @@ Prepared PrepareReport(const ResourceApi& api, RouteScope scope, const Call& cal
     return RefuseByGrants(*call.request, is_verified.status());
   }
   report.is_verified = *is_verified;
+  report.has_tenants = api.tenants.enabled;
   report.may_renew = api.renews_reports;
   report.target = TargetOf(call, scope);
   report.if_match = IfMatch(*call.request);

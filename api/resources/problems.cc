@@ -48,22 +48,28 @@ FieldError Shown(const projections::FieldError& error) {
   return {error.field, error.message, std::nullopt, error.constraint};
 }
 
-// The resource's position of `"17-0"`; a position that no record has when it is something else.
-engine::Position PositionOf(std::string_view tag) {
+// Reads what EntityTag has written. Anything else gives a version that no resource has.
+projections::ResourceVersion VersionOfTag(std::string_view tag) {
   // A proxy that compresses makes tags weak. Ours name versions, not bytes, so they still hold.
   if (tag.starts_with("W/")) {
     tag.remove_prefix(2);
   }
-  if (tag.size() < 2 || tag.front() != '"' || tag.back() != '"') {
-    return engine::Position::kBeforeFirst;
-  }
-  tag = tag.substr(1, tag.size() - 2);
+  const auto take = [&tag](char before, std::uint64_t& number, int base) {
+    if (!tag.starts_with(before)) {
+      return false;
+    }
+    const auto [end, error] =
+        std::from_chars(tag.data() + 1, tag.data() + tag.size(), number, base);
+    tag.remove_prefix(static_cast<std::size_t>(end - tag.data()));
+    return error == std::errc();
+  };
   std::uint64_t position = 0;
-  const auto [end, error] = std::from_chars(tag.data(), tag.data() + tag.size(), position);
-  if (error != std::errc() || end == tag.data() + tag.size() || *end != '-') {
-    return engine::Position::kBeforeFirst;
-  }
-  return engine::Position{position};
+  std::uint64_t status = 0;
+  std::uint64_t digest = 0;
+  const bool is_ours = take('"', position, 10) && take('-', status, 10) &&
+                       (tag == "\"" || take('-', digest, 16)) && tag == "\"";
+  return is_ours ? projections::ResourceVersion{engine::Position{position}, digest}
+                 : projections::ResourceVersion();
 }
 
 }  // namespace
@@ -109,13 +115,13 @@ Problem FieldProblem(const std::vector<projections::FieldError>& errors) {
 projections::ExpectedVersions IfMatch(const Request& request) {
   const std::vector<std::string_view> tags = HeaderItems(request, "If-Match");
   if (tags.empty() && request.Header("If-Match")) {
-    return {engine::Position::kBeforeFirst};  // A blank header matches no version.
+    return {projections::ResourceVersion()};  // A blank header matches no version.
   }
   if (std::ranges::all_of(tags, [](std::string_view tag) { return tag == "*"; })) {
     return {};
   }
   projections::ExpectedVersions versions(tags.size());
-  std::ranges::transform(tags, versions.begin(), PositionOf);
+  std::ranges::transform(tags, versions.begin(), VersionOfTag);
   return versions;
 }
 

@@ -60,7 +60,8 @@ ReadAnswer ShowOne(const ResourceApi& /*api*/, RouteScope scope, const Call& cal
   } else {
     selection.Append(document, response.body);
   }
-  response.With("ETag", EntityTag(found.entry->position(), (*statuses)->VersionOf(status)));
+  response.With("ETag", EntityTag(found.entry->position(), found.entry->digest(),
+                                  (*statuses)->VersionOf(status)));
   if (found.entry->is_deleting() && (*image)->HasChildren(found.entry->id())) {
     response.With(kHasChildrenHeader, "true");
   }

@@ -107,6 +107,10 @@ std::optional<Problem> ReadCondition(const JsonValue& value, std::size_t index,
     return FieldProblem(at, "a condition must be an object", "format");
   }
   const JsonObject& object = value.get_object();
+  if (auto problem = RefuseUnknownMembers(
+          object, at + ".", {"type", "status", "reason", "message", "last_transition_time"})) {
+    return problem;
+  }
   ReportedConditionState condition;
   std::string status;
   const std::array<std::pair<const char*, std::string*>, 4> texts = {
@@ -213,7 +217,6 @@ std::optional<Problem> CopyAttempt(const JsonObject& from, JsonObject& to) {
   return std::nullopt;
 }
 
-// What it may have; anything else is left out.
 std::optional<Problem> ReadMetadata(const JsonObject& object, ReportRequest& report) {
   const JsonValue* value = PresentInAnyCase(object, "metadata");
   if (value == nullptr) {
@@ -223,6 +226,11 @@ std::optional<Problem> ReadMetadata(const JsonObject& object, ReportRequest& rep
     return FieldProblem("metadata", "metadata must be an object", "format");
   }
   const JsonObject& from = value->get_object();
+  if (auto problem = RefuseUnknownMembers(
+          from, "metadata.",
+          {"job_name", "job_namespace", "duration", "started_time", "completed_time", "attempt"})) {
+    return problem;
+  }
   JsonObject to;
   for (const std::string_view key : {"job_name", "job_namespace", "duration"}) {
     if (auto problem = CopyText(from, key, to)) {
@@ -256,6 +264,13 @@ std::variant<Problem, ReportRequest> ParseReport(std::string_view body) {
     return Malformed("the body must be a JSON object");
   }
   const JsonObject& object = parsed.value->get_object();
+  // A client may send back a report that it has read, which has the last two.
+  if (auto problem =
+          RefuseUnknownMembers(object, "",
+                               {"adapter", "observed_generation", "observed_time", "conditions",
+                                "data", "metadata", "created_time", "last_report_time"})) {
+    return *std::move(problem);
+  }
   ReportRequest report;
   for (const auto read : {ReadAdapter, ReadGeneration}) {
     if (auto problem = read(object, report)) {

@@ -45,10 +45,10 @@ Judged JudgeRequest(const projections::RevertRequest& request, const RuleContext
 // After so many tries, a write is validated in its commit, where no other write can overtake it.
 constexpr int kRetriesBeforeCommit = 2;
 
-// Returns the target if its spec is not the one that the validation has assumed, or else null.
+// Returns the target if it is not as the validation has assumed, or else null.
 const projections::ResourceEntry* FindChangedTarget(const ResourceMutation& mutation,
                                                     const Kinds& kinds, const RuleContext& rules) {
-  if (GUARD("spec.assumed", !mutation.assumed_spec)) {
+  if (GUARD("spec.assumed", !mutation.assumed_spec) && !mutation.assumed_version) {
     return nullptr;
   }
   const auto* patch = std::get_if<projections::PatchRequest>(&mutation.request);
@@ -56,6 +56,9 @@ const projections::ResourceEntry* FindChangedTarget(const ResourceMutation& muta
       patch != nullptr ? patch->target
                        : std::get<projections::RevertRequest>(mutation.request).target;
   const auto* entry = FindTarget(target, rules.registry, rules.image, &rules.footprint).entry;
+  if (entry != nullptr && mutation.assumed_version) {
+    return mutation.assumed_version == projections::ResourceVersion::Of(*entry) ? nullptr : entry;
+  }
   const bool is_as_assumed = entry == nullptr || kinds.schemas.Find(entry->kind()) == nullptr ||
                              SpecOf(entry) == mutation.assumed_spec;
   return is_as_assumed ? nullptr : entry;
@@ -137,7 +140,8 @@ Decision DecisionOf(const ResourceApi& api, const Call& call, projections::Judge
     decision.response.content_type.clear();
   } else {
     decision.key = id;
-    decision.versions = {{{ResourcesImage::kStream, judgement.unchanged_position},
+    const projections::ResourceVersion& version = judgement.unchanged_version;
+    decision.versions = {{{ResourcesImage::kStream, version.position, version.digest},
                           {StatusesImage::kStream, judgement.unchanged_status}}};
   }
   decision.committed = [reconciliations = api.reconciliations, id,

@@ -18,8 +18,10 @@ struct ResourceMutation {
       request;
   // The validation rests on the target having this spec. It is empty if the target was unknown.
   std::optional<std::string> assumed_spec = {};
-  // It validates the request against another state of the target. It is set with `assumed_spec`.
+  // It validates the request against another state of the target. It is set with each assumption.
   std::function<Prepared(const Call&, const projections::ResourceEntry&)> validate_again = {};
+  // A merge patch was applied to this version of the target.
+  std::optional<projections::ResourceVersion> assumed_version = {};
 
   absl::StatusOr<Decision> operator()(const Call& call, const engine::DecideContext& context) const;
 };

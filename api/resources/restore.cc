@@ -296,9 +296,11 @@ absl::StatusOr<Mutation> PlanRestore(const ResourceApi& api, const Call& call,
     if (!GUARD("restore.writable", !refusal)) {
       return RefuseInTurn(ProblemOf(*refusal));
     }
-    mutation.versions = {rows->front().position};
-    if (entry == nullptr) {
-      mutation.versions.push_back(rows->front().previous);
+    mutation.versions = {projections::ResourceVersion::Of(rows->front())};
+    if (entry == nullptr && call.request->Header("If-Match")) {
+      ASSIGN_OR_RETURN(const Changes last, ReadChanges(api.store.journal(), target.id,
+                                                       rows->front().previous, 1, deadline));
+      mutation.versions.push_back(projections::ResourceVersion::Of(last.records.front()));
     }
   }
   mutation.plan = std::make_shared<RollbackPlan>(api, *view, std::move(steps));

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "api/dispatch/intent.h"
+#include "api/resources/merge_patch.h"
 #include "engine/base/guard.h"
 
 namespace api {
@@ -54,11 +55,15 @@ auto BindToScope(Answer (*handle)(const ResourceApi&, RouteScope, const Call&, c
   };
 }
 
-// A schema's rules can take long, and the I/O thread also answers kills.
+// A schema's rules and a merge with a large spec can take long, and the I/O thread also answers
+// kills. Of the kinds in a file, only those with expressions need a worker.
 Workers* PoolForRules(Workers* validators, const NamedScope& named, const Call& call) {
+  if (PatchTypeOf(*call.request) == PatchType::kMerge) {
+    return validators;
+  }
   const auto has_rules = [&call](const projections::EntityDescriptor& kind) {
     const auto schema = call.kinds->schemas.Find(kind.kind);
-    return schema != nullptr && kind.schema_rules.has_value();
+    return schema != nullptr && (kind.schema_rules.has_value() || schema->has_expressions());
   };
   const projections::Registry& registry = call.kinds->registry;
   const auto* kind = named.In(registry).value_or(RouteScope()).kind;
@@ -87,17 +92,22 @@ Route RouteOf(const ResourceApi& api, const ResourceOperation& operation) {
     return Route(operation.method, operation.pattern, access, std::move(action),
                  std::move(parameters));
   };
+  // HyperFleet's clients may send `pageSize`, `search` for one resource or its reports, and `order`
+  // for the reports. These have no effect, as in HyperFleet.
   switch (operation.action) {
-    case ResourceAction::kList:
+    case ResourceAction::kList: {
+      KnownParameters known{
+          {"page", "size", "pageSize", "cursor", "search", "ref_type", "ref_target_id"},
+          {"order", "fields"}};
       if (operation.scope.kind == nullptr) {
-        return read(ShowList, {{"page", "size", "cursor", "search", "kind"}, {"order", "fields"}});
+        known.single.emplace_back("kind");
       }
-      return read(ShowList, {{"page", "size", "cursor", "search", "ref_type", "ref_target_id"},
-                             {"order", "fields"}});
+      return read(ShowList, std::move(known));
+    }
     case ResourceAction::kShow:
-      return read(ShowOne, {.lists = {"fields"}});
+      return read(ShowOne, {{"search"}, {"fields"}});
     case ResourceAction::kStatuses:
-      return read(ShowStatuses, {.single = {"page", "size"}});
+      return read(ShowStatuses, {{"page", "size", "pageSize", "search"}, {"order"}});
     case ResourceAction::kHistory:
       return read(ShowHistory, {.single = {"limit", "cursor"}});
     case ResourceAction::kCreate:

@@ -29,6 +29,7 @@ struct UndoSpan {
 struct UndoConflict {
   engine::Payload state;  // Any verified state of it.
   std::string why;
+  bool is_lost = false;  // It was active before the span, and stays deleted.
 };
 
 struct UndoFindings {
@@ -45,6 +46,18 @@ struct UndoFindings {
 absl::StatusOr<UndoFindings> FindUndoSteps(engine::Journal& journal, const engine::View& view,
                                            const UndoSpan& span, engine::Deadline deadline);
 
+// A replacement has the name of a resource that was deleted in the span. This keeps each one, with
+// its descendants, unless that original returns. `checks` has one check for each step.
+void KeepReplacements(const std::vector<projections::RollbackStep>& steps,
+                      const std::vector<UndoConflict>& conflicts,
+                      const projections::ResourcesImage& image,
+                      const projections::TenantScope& tenant,
+                      std::vector<projections::RollbackCheck>& checks);
+
+// Says why a replacement of `original` stays.
+std::string WhyReplacementStays(const schemas::Resource& original,
+                                const projections::TenantScope& tenant);
+
 // The steps of a group need each other, so they share a transaction. A wave's groups need only
 // earlier waves.
 using UndoGroup = std::vector<std::size_t>;
@@ -52,7 +65,8 @@ using UndoWave = std::vector<UndoGroup>;
 
 struct UndoOrder {
   std::vector<UndoWave> waves;
-  // For each step that is in no wave: itself if it has an obstacle, or else a step that it needs.
+  // For each step that is in no wave: itself if it has an obstacle, or else a step that it needs
+  // or makes room for.
   std::vector<std::optional<std::size_t>> blocked_by;
 };
 

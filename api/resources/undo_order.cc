@@ -17,6 +17,9 @@ std::vector<std::optional<std::size_t>> SpreadObstacles(const RollbackChecks& ch
     for (const std::size_t needed : checks[step].needs) {
       needed_by[needed].push_back(step);
     }
+    for (const std::size_t original : checks[step].makes_room_for) {
+      needed_by[original].push_back(step);
+    }
     if (!checks[step].obstacles.empty()) {
       blocked_by[step] = step;
       open.push_back(step);

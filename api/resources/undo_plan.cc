@@ -145,7 +145,7 @@ absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& a
   }
   const bool is_read_only = span.tenant.Sees(resource) && !span.tenant.MayWrite(resource);
   if (!follows_owner && GUARD_AGAINST("undo.writable", is_read_only)) {
-    findings.conflicts.push_back({state, "the caller may only read it"});
+    findings.conflicts.push_back({state, "the caller may only read it", was_active && !is_active});
     return absl::OkStatus();
   }
   if (!GUARD("undo.others-change", touched.later_change.empty())) {
@@ -154,7 +154,7 @@ absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& a
                          : entry->is_scheduled()
                              ? "; it will still be deleted unless you restore it"
                              : "";
-    findings.conflicts.push_back({state, touched.later_change + advice});
+    findings.conflicts.push_back({state, touched.later_change + advice, was_active && !is_active});
     return absl::OkStatus();
   }
   touched.returns = was_active && !is_active;

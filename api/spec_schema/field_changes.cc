@@ -1,5 +1,7 @@
 #include "api/spec_schema/field_changes.h"
 
+#include <set>
+
 #include "api/common/quoting.h"
 #include "api/common/shortened.h"
 #include "api/spec_schema/defaults.h"
@@ -28,6 +30,34 @@ std::string ShownDefault(const Shape* shape) {
 }
 
 }  // namespace
+
+bool DropsRules(const SpecSchema& before, const SpecSchema& after) {
+  if (!before.has_expressions() || !after.has_rules()) {
+    return before.has_rules() && !after.has_rules();
+  }
+  const Shape nothing;
+  std::vector pending = {std::pair(RootShapeOf(&before), RootShapeOf(&after))};
+  std::set<std::pair<const Shape*, const Shape*>> seen;
+  WorkBudget steps(kMaxStepsPerSpec);
+  while (!pending.empty()) {
+    const auto [old, found] = pending.back();
+    pending.pop_back();
+    const Shape& now = found == nullptr ? nothing : *found;
+    if (old == nullptr || !seen.emplace(old, found).second) {
+      continue;
+    }
+    // Schemas that are too large to compare may have lost a rule.
+    if (now.rules.size() < old->rules.size() || !steps.Spend(1 + old->properties.size())) {
+      return true;
+    }
+    pending.emplace_back(old->items, now.items);
+    pending.emplace_back(old->additional, now.additional);
+    for (const auto& [name, property] : old->properties) {
+      pending.emplace_back(property, now.Member(name));
+    }
+  }
+  return false;
+}
 
 FieldChanges::FieldChanges(const SpecSchema* before, const SpecSchema* after)
     : before_(before), after_(after) {}

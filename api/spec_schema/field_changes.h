@@ -12,6 +12,9 @@ namespace api {
 
 struct Shape;
 
+// Whether `after` turns the rules of `before` off, or has fewer validation rules for some field.
+bool DropsRules(const SpecSchema& before, const SpecSchema& after);
+
 class FieldChanges {
  public:
   enum class Type {

@@ -108,19 +108,6 @@ std::vector<bool> ConditionalSchemas(const SchemaProgram& program) {
   return marked;
 }
 
-void AddWhatNeedsRules(const JsonObject& schema, std::set<std::string>& names) {
-  std::ranges::copy(ShapeKeywordsIn(schema), std::inserter(names, names.end()));
-  for (const char* key : {"x-kubernetes-embedded-resource", "x-kubernetes-int-or-string"}) {
-    if (schema.contains(key)) {
-      names.insert(key);
-    }
-  }
-  if (FindKubernetesFormat(TextIn(schema, "format")) != nullptr &&
-      FormatOf(TextIn(schema, "format")) == Format::kAny) {
-    names.insert("format " + TextIn(schema, "format"));
-  }
-}
-
 }  // namespace
 
 bool IsKeywordOf(SchemaDialect dialect, std::string_view key) {
@@ -142,14 +129,13 @@ void AddFinding(std::vector<std::string>& texts, const SchemaPlace& place, std::
 
 void FindIgnoredKeywords(const std::vector<SchemaPlace>& places, const SchemaOptions& options,
                          SchemaProgram& program) {
+  if (!options.rules) {
+    return;
+  }
   const std::vector<bool> is_conditional = ConditionalSchemas(program);
   for (NodeId id = 0; id < places.size(); ++id) {
     const JsonObject* schema = places[id].schema->if_object();
     if (schema == nullptr) {
-      continue;
-    }
-    if (!options.rules) {
-      AddWhatNeedsRules(*schema, program.needs_rules);
       continue;
     }
     const auto add = [&](std::string_view key, std::string_view why) {

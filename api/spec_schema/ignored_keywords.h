@@ -12,7 +12,7 @@ bool IsKeywordOf(SchemaDialect dialect, std::string_view key);
 // Adds a text to a program's `unsupported` or `warnings`, which list only so many.
 void AddFinding(std::vector<std::string>& texts, const SchemaPlace& place, std::string_view cause);
 
-// With rules, it adds to `program.unsupported`. Without them, it fills `program.needs_rules`.
+// With rules, it adds to `program.unsupported`.
 void FindIgnoredKeywords(const std::vector<SchemaPlace>& places, const SchemaOptions& options,
                          SchemaProgram& program);
 

@@ -103,7 +103,7 @@ JsonObject KindDefinition::ToJson() const {
                           {"deletion_delay", DeletionDelayText(kind.deletion_delay)},
                           {"verified_reports", kind.verified_reports}});
   if (schema != nullptr) {
-    json["schema_rules"] = kind.schema_rules == true;
+    json["schema_rules"] = kind.schema_rules != false;
     json["schema"] = schema->source();
   }
   return json;

@@ -8,6 +8,9 @@
 
 namespace api {
 
+// A schema records the group of its CRD in this extension.
+inline constexpr char kCrdGroupKeyword[] = "x-halo-crd-group";
+
 struct KindDefinition {
   // Fails with kInvalidArgument. Registry::Create checks the descriptor against the other kinds.
   static absl::StatusOr<KindDefinition> Parse(std::string_view text);

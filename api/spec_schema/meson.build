@@ -5,7 +5,7 @@ spec_schema_lib = static_library('spec_schema',
         'validator.cc', 'values.cc', 'yaml.cc'),
   files('field_changes.cc', 'kind_definition.cc', 'null_keywords.cc', 'spec_schema.cc'),
   files('bundle.cc', 'defaults.cc', 'ignored_keywords.cc', 'kubernetes_formats.cc', 'rule.cc',
-        'rule_check.cc', 'rule_values.cc', 'shape.cc', 'unchanged.cc'),
+        'rule_check.cc', 'rule_values.cc', 'shape.cc', 'unchanged.cc', 'unlisted_fields.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc,
   dependencies: [pch_dep, common_dep, projections_dep, re2_dep])

@@ -137,7 +137,6 @@ struct SchemaProgram {
   std::shared_ptr<const SchemaShapes> shapes;  // Null without rules.
   std::vector<std::string> unsupported;        // With rules: what has no effect, where, and why.
   std::vector<std::string> warnings;           // With rules: what is probably a mistake, likewise.
-  std::set<std::string> needs_rules;           // Without rules: the keywords that they would apply.
 };
 
 }  // namespace api

@@ -226,6 +226,7 @@ class ShapeCompiler {
       if (cause.empty()) {
         // The shape may also occur outside such a list, so it keeps the rule.
         shape.rules.push_back(rule);
+        shapes_->has_expressions = true;
         shapes_->has_transition_rules |= rule->uses_old_self;
         if (rule->uses_old_self && is_uncorrelated) {
           cause = "oldSelf has no value inside a list whose x-kubernetes-list-type is not map";

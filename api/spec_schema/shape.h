@@ -45,6 +45,7 @@ struct SchemaShapes {
   const Shape& root() const { return all.front(); }
 
   std::deque<Shape> all;
+  bool has_expressions = false;
   bool has_transition_rules = false;
 };
 

@@ -71,6 +71,10 @@ bool SpecSchema::has_rules() const {
   return program_->shapes != nullptr;
 }
 
+bool SpecSchema::has_expressions() const {
+  return has_rules() && program_->shapes->has_expressions;
+}
+
 bool SpecSchema::has_transition_rules() const {
   return has_rules() && program_->shapes->has_transition_rules;
 }

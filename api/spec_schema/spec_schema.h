@@ -29,6 +29,8 @@ class SpecSchema {
   const JsonValue& source() const;
   // Whether it applies any default, list type or validation rule.
   bool has_rules() const;
+  // Whether it runs any validation rule.
+  bool has_expressions() const;
   // Whether the result of Check can depend on `stored`.
   bool has_transition_rules() const;
   // Each text names a rule that should apply and that Halo cannot run, with its place and the

@@ -1,28 +1,40 @@
 #include "api/spec_schema/spec_schemas.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/quoting.h"
 #include "api/spec_schema/openapi_document.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 
 namespace api {
 namespace {
 
-absl::Status IsMissing(const projections::EntityDescriptor& entity) {
-  return absl::InvalidArgumentError(absl::StrFormat(
-      "kind %s requires the schema %s, which is missing", entity.kind, entity.spec_schema_name));
+// HyperFleet's configurations name schemas of stock kinds that their documents lack.
+bool HasOptionalSchema(const projections::EntityDescriptor& kind) {
+  const projections::Registry stock = projections::Registry::Stock();
+  const projections::EntityDescriptor* same = stock.FindKind(kind.kind);
+  return same != nullptr && same->spec_schema_name == kind.spec_schema_name &&
+         !kind.require_spec_schema;
 }
 
-template <class Texts>
-std::string ListedWith(const char* separator, const Texts& texts) {
-  std::string list;
-  for (const std::string& text : texts) {
-    list += (list.empty() ? "" : separator) + text;
+void AddFaultsOfSchema(const projections::EntityDescriptor& kind, const SpecSchema& schema,
+                       std::vector<std::string>& faults) {
+  if (kind.schema_rules == false) {
+    faults.push_back(absl::StrFormat(
+        "kind %s cannot turn its schema's defaults and rules off; delete the line `schema_rules: "
+        "false`, and delete from the schema %s what should not apply",
+        kind.kind, kind.spec_schema_name));
   }
-  return list;
+  if (!GUARD("schema.file-unsupported", schema.unsupported().empty())) {
+    faults.push_back(
+        absl::StrFormat("kind %s has rules that Halo cannot run; correct or delete them: %s",
+                        kind.kind, JoinTexts(schema.unsupported(), "; ")));
+  }
 }
 
 }  // namespace
@@ -30,50 +42,53 @@ std::string ListedWith(const char* separator, const Texts& texts) {
 absl::StatusOr<SpecSchemas> SpecSchemas::Create(const std::string& document,
                                                 const projections::Registry& registry) {
   ASSIGN_OR_RETURN(const OpenApiDocument parsed, OpenApiDocument::Parse(document));
-  SpecSchemas schemas;
-  for (const projections::EntityDescriptor& entity : registry.entities()) {
-    std::shared_ptr<const SpecSchema> schema;
-    if (!entity.spec_schema_name.empty()) {
-      ASSIGN_OR_RETURN(schema,
-                       parsed.Compile(entity.spec_schema_name, entity.schema_rules == true));
-    }
-    if (schema != nullptr) {
-      if (!GUARD("schema.file-unsupported", schema->unsupported().empty())) {
-        return absl::InvalidArgumentError(
-            absl::StrFormat("kind %s has rules that Halo cannot run: %s", entity.kind,
-                            ListedWith("; ", schema->unsupported())));
-      }
-      if (const auto& ignored = schema->program().needs_rules;
-          !entity.schema_rules.has_value() && !ignored.empty()) {
-        schemas.warnings_.push_back(
-            absl::StrFormat("kind %s ignores these parts of its schema: %s; set schema_rules to "
-                            "true to apply them, or to false",
-                            entity.kind, ListedWith(", ", ignored)));
-      }
-      for (const std::string& warning : schema->warnings()) {
-        schemas.warnings_.push_back(absl::StrFormat("kind %s: %s", entity.kind, warning));
-      }
-      schemas.Set(entity.kind, entity.spec_schema_name, std::move(schema));
-    } else if (!GUARD("schema.required", !entity.require_spec_schema)) {
-      return IsMissing(entity);
-    } else if (!entity.spec_schema_name.empty()) {
-      schemas.missing_.push_back(entity.spec_schema_name);
-    }
-  }
-  return schemas;
+  return From(&parsed, registry);
 }
 
 absl::StatusOr<SpecSchemas> SpecSchemas::WithoutDocument(const projections::Registry& registry) {
+  return From(nullptr, registry);
+}
+
+absl::StatusOr<SpecSchemas> SpecSchemas::From(const OpenApiDocument* document,
+                                              const projections::Registry& registry) {
   SpecSchemas schemas;
-  for (const projections::EntityDescriptor& entity : registry.entities()) {
-    if (!GUARD("schema.required-somewhere", !entity.require_spec_schema)) {
-      return IsMissing(entity);
+  std::vector<std::string> faults;
+  for (const projections::EntityDescriptor& kind : registry.entities()) {
+    const std::string& name = kind.spec_schema_name;
+    if (name.empty()) {
+      continue;
     }
-    if (!entity.spec_schema_name.empty()) {
-      schemas.missing_.push_back(entity.spec_schema_name);
+    absl::StatusOr<std::shared_ptr<const SpecSchema>> schema = nullptr;
+    if (document != nullptr) {
+      schema = document->Compile(name, /*with_rules=*/true);
+    }
+    if (!schema.ok()) {
+      faults.push_back(engine::MessageOf(schema.status()));
+    } else if (*schema != nullptr) {
+      AddFaultsOfSchema(kind, **schema, faults);
+      for (const std::string& warning : (*schema)->warnings()) {
+        schemas.warnings_.push_back(absl::StrFormat("kind %s: %s", kind.kind, warning));
+      }
+      schemas.Set(kind.kind, name, *std::move(schema));
+    } else if (GUARD("schema.required", HasOptionalSchema(kind))) {
+      schemas.missing_.push_back(name);
+    } else {
+      faults.push_back(absl::StrFormat(
+          "kind %s requires the schema %s, which is missing; %s, or correct or delete the line "
+          "`spec_schema_name: %s`",
+          kind.kind, name,
+          document == nullptr ? "set server.openapi_schema_path" : "add it to components.schemas",
+          name));
     }
   }
-  return schemas;
+  if (faults.empty()) {
+    return schemas;
+  }
+  // A rule's text may have several lines.
+  for (std::string& fault : faults) {
+    std::ranges::replace(fault, '\n', ' ');
+  }
+  return absl::InvalidArgumentError(JoinTexts(faults, "\n"));
 }
 
 std::shared_ptr<const SpecSchema> SpecSchemas::Find(std::string_view kind) const {

@@ -20,19 +20,20 @@
 
 namespace api {
 
+class OpenApiDocument;
+
 class SpecSchemas {
  public:
   // Every kind accepts any object.
   SpecSchemas() = default;
 
   // Reads the document and compiles the schemas that kinds name. Fails with kInvalidArgument when
-  // it is no OpenAPI document, when such a schema cannot be compiled, and when a kind requires one
-  // that is not there.
+  // it is no OpenAPI document, and when such a schema is missing or cannot be applied whole. The
+  // message has a line for each fault. Only the schemas of stock kinds may be missing.
   static absl::StatusOr<SpecSchemas> Create(const std::string& document,
                                             const projections::Registry& registry);
 
-  // Every schema that a kind names is missing. Fails with kInvalidArgument when a kind requires
-  // one.
+  // Every schema that a kind names is missing. Fails as Create does.
   static absl::StatusOr<SpecSchemas> WithoutDocument(const projections::Registry& registry);
 
   // Null: any object.
@@ -44,10 +45,9 @@ class SpecSchemas {
   // `spec`.
   std::vector<SchemaError> Check(std::string_view kind, const JsonValue& spec) const;
 
-  // Schemas that kinds name and no document has, where they are not required.
+  // The optional schemas of stock kinds that no document has.
   const std::vector<std::string>& missing() const { return missing_; }
-  // Each text names a kind, and either the keywords that it ignores for lack of `schema_rules` or a
-  // rule that is probably a mistake.
+  // Each text names a kind, and a rule that is probably a mistake.
   const std::vector<std::string>& warnings() const { return warnings_; }
 
  private:
@@ -55,6 +55,10 @@ class SpecSchemas {
     std::string name;
     std::shared_ptr<const SpecSchema> schema;
   };
+
+  // `document` may be null.
+  static absl::StatusOr<SpecSchemas> From(const OpenApiDocument* document,
+                                          const projections::Registry& registry);
 
   absl::flat_hash_map<std::string, Schema> by_kind_;
   std::vector<std::string> missing_;

@@ -57,7 +57,7 @@ class UnchangedFinder {
         is_equal = false;
         continue;
       }
-      is_equal = Compare(shape.items, list[i], old[left.back()]) && left.back() == i && is_equal;
+      is_equal = Compare(shape.items, list[i], old[left.back()]) && is_equal;
       left.pop_back();
     }
     return is_equal && !steps_.is_exceeded();

@@ -16,8 +16,8 @@ struct UnchangedValues {
   absl::flat_hash_set<const JsonValue*> outermost;
 };
 
-// Members are matched by their names, and the items of a map list by their keys. Any other list
-// is compared as a whole. Items that `steps` does not suffice for count as changed.
+// Members are matched by their names, and the items of a map list by their keys, in any order. Any
+// other list is compared as a whole. Items that `steps` does not suffice for count as changed.
 UnchangedValues FindUnchanged(const Shape& shape, const JsonValue& value, const JsonValue& old,
                               WorkBudget& steps);
 

@@ -58,7 +58,7 @@ class Finder {
     } else {
       Offer({All(image_.tree<ByAge>())}, 0, true);
     }
-    if (!scope_.ref_target_id.empty()) {
+    if (!scope_.ref_target_id.empty() && !scope_.kind.empty()) {
       Offer({Equal(image_.tree<ByTarget>(),
                    SourceProbe(scope_.ref_target_id, scope_.kind, scope_.ref_type))},
             kAsksKind | kAsksReference, true);

@@ -4,7 +4,9 @@
 
 #pragma once
 
+#include <array>
 #include <string>
+#include <string_view>
 
 #include "projections/registry.h"
 #include "schemas/resource_generated.h"
@@ -14,6 +16,28 @@ namespace projections {
 
 // The first segments of every path of resources.
 inline constexpr std::string_view kResourcesBase = "/api/hyperfleet/v1/";
+
+// The members that a resource's document can have. The server sets those from `id` on.
+inline constexpr auto kResourceMembers = std::to_array<std::string_view>({"kind",
+                                                                          "name",
+                                                                          "spec",
+                                                                          "labels",
+                                                                          "owner_references",
+                                                                          "references",
+                                                                          "tenancy",
+                                                                          "id",
+                                                                          "href",
+                                                                          "generation",
+                                                                          "status",
+                                                                          "created_time",
+                                                                          "created_by",
+                                                                          "updated_time",
+                                                                          "updated_by",
+                                                                          "deleted_time",
+                                                                          "deleted_by",
+                                                                          "delete_after",
+                                                                          "delete_requested_by",
+                                                                          "delete_refusal"});
 
 // `{kResourcesBase}{plural}/{id}` for a root, `{owner_href}/{plural}/{id}` for a child.
 // `owner_href` is empty for a root.

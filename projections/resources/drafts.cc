@@ -68,7 +68,7 @@ Refusal NotFound(std::string_view kind, std::string_view id, RefusalReason reaso
 
 std::optional<Refusal> CheckVersion(const ResourceEntry& entry, const ExpectedVersions& if_match) {
   const bool matches =
-      if_match.empty() || std::ranges::find(if_match, entry.position()) != if_match.end();
+      if_match.empty() || std::ranges::count(if_match, ResourceVersion::Of(entry)) > 0;
   if (GUARD("resources.if-match", matches)) {
     return std::nullopt;
   }
@@ -123,7 +123,7 @@ Judgement Unchanged(const ResourceEntry& entry, const RuleContext& context) {
   Judgement judgement;
   judgement.document =
       DocumentOf(entry.table(), status == nullptr ? nullptr : &status->table(), context.registry);
-  judgement.unchanged_position = entry.position();
+  judgement.unchanged_version = ResourceVersion::Of(entry);
   judgement.unchanged_status = context.statuses.VersionOf(status);
   return judgement;
 }

@@ -67,7 +67,6 @@ ListPlan::ListPlan(const ResourcesImage& image, const StatusesImage* statuses,
   ENGINE_CHECK(options.page > 0);
   ENGINE_CHECK(options.size > 0);
   ENGINE_CHECK(scope.owner_id.empty() || !scope.kind.empty());
-  ENGINE_CHECK(scope.ref_target_id.empty() || !scope.kind.empty());
 }
 
 bool ListPlan::IsInOrder() const {

@@ -229,12 +229,13 @@ Judgement JudgeReport(const ReportRequest& request, const RuleContext& context) 
   if (found.refusal.has_value()) {
     return Refuse(*std::move(found.refusal));
   }
-  if (const EntityDescriptor* kind = context.registry.FindKind(found.entry->kind());
-      kind != nullptr && kind->verified_reports && !GUARD("report.verified", request.is_verified)) {
+  const EntityDescriptor* kind = context.registry.FindKind(found.entry->kind());
+  if ((request.has_tenants || (kind != nullptr && kind->verified_reports)) &&
+      !GUARD("report.verified", request.is_verified)) {
     return Refuse(RefusalReason::kForbidden,
-                  absl::StrFormat("%s has verified_reports, so this report needs the token of the "
-                                  "adapter '%s'",
-                                  kind->kind, request.adapter));
+                  absl::StrFormat("this report needs a service token with the role adapter and the "
+                                  "adapter '%s', a system caller or an admin",
+                                  request.adapter));
   }
   if (std::optional<Refusal> refusal = CheckVersion(*found.entry, request.if_match)) {
     return Refuse(*std::move(refusal));

@@ -38,6 +38,7 @@ struct ReportRequest {
   std::string metadata = {};  // Likewise, or empty.
   std::string actor = {};
   bool is_verified = false;  // The caller is this adapter, the system or an admin.
+  bool has_tenants = false;  // Every report must then be verified, whatever its kind says.
   bool may_renew = true;     // A report that repeats the stored one is stored as a renewal.
 };
 

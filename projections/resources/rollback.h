@@ -59,6 +59,8 @@ struct RollbackCheck {
   std::vector<std::string> obstacles;
   // The steps that must be taken before this one, or together with it.
   std::vector<std::size_t> needs;
+  // An undo leaves this step out if it cannot take those, which may come later.
+  std::vector<std::size_t> makes_room_for = {};
 };
 
 // Returns one check for each step, which assumes that all other steps are taken. Where one step

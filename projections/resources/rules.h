@@ -82,8 +82,25 @@ struct CreateRequest {
   std::vector<std::string> above = {};  // As in Target.
 };
 
-// Versions of the resource that a mutation is meant for: positions of its record. Empty: any.
-using ExpectedVersions = std::vector<engine::Position>;
+// One version of a resource. After a restore of the store another record can have the same
+// position, but not the same digest.
+struct ResourceVersion {
+  static ResourceVersion Of(const ResourceEntry& entry) {
+    return {entry.position(), entry.digest()};
+  }
+  // A removal has only its position, because it has no content that a write could replace.
+  static ResourceVersion Of(const engine::Record& record) {
+    const bool is_removal = (record.flags & engine::kTombstone) != 0;
+    return {record.position, is_removal ? 0 : DigestTerm(record.key, record.payload.view())};
+  }
+  bool operator==(const ResourceVersion&) const = default;
+
+  engine::Position position = engine::Position::kBeforeFirst;
+  std::uint64_t digest = 0;
+};
+
+// The versions of the resource that a mutation is meant for. Empty: any.
+using ExpectedVersions = std::vector<ResourceVersion>;
 
 struct PatchRequest {
   Target target;
@@ -154,7 +171,7 @@ struct Judgement {
   std::string document;
   // Where the records of the resource and of its conditions are, as far as none are proposed; those
   // that commit have the resource's id as their key.
-  engine::Position unchanged_position = engine::Position::kBeforeFirst;
+  ResourceVersion unchanged_version = {};
   engine::Position unchanged_status = engine::Position::kBeforeFirst;
   // To be counted when it commits.
   std::vector<ReconciliationStart> reconciliations;

@@ -212,8 +212,8 @@ class SideBySideTest(unittest.TestCase):
     def define(self, server, kind, **keys):
         """Returns the path of the kind's resources."""
         plural = kind.lower() + "s"
-        self.call(server, f"/api/v1/kinds/{kind}", {"kind": kind, "plural": plural, **keys},
-                  method="PUT")
+        self.call(server, f"/api/v1/kinds/{kind}?confirm=All",
+                  {"kind": kind, "plural": plural, **keys}, method="PUT")
         return f"{RESOURCES}/{plural}"
 
     def create(self, server, kind, headers=None):

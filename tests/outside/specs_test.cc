@@ -58,24 +58,32 @@ class SpecsTest : public testing::TestWithParam<std::string> {
     return made.ok() ? *made.value : JsonValue();
   }
 
-  // A server whose kinds have the document's schemas.
+  // A server whose kinds have the document's schemas. ajv knows no rules of Kubernetes.
   void Start(const JsonValue& made) {
+    ASSERT_OK_AND_ASSIGN(
+        const std::string file,
+        store_->directory().Write("config.yaml", "server: {jwt: {enabled: false}}"));
+    ASSERT_OK_AND_ASSIGN(server_, HaloServer::Start(*store_, {"--config", file}));
     std::set<std::string> kinds;
     for (const JsonValue& item : made.at("cases").as_array()) {
       kinds.emplace(item.at("kind").as_string());
     }
-    ASSERT_OK_AND_ASSIGN(
-        const std::string schemas,
-        store_->directory().Write("schemas.json", boost::json::serialize(made.at("document"))));
-    std::string config = absl::StrFormat(
-        "server: {jwt: {enabled: false}, openapi_schema_path: %s}\nentities:\n", schemas);
+    HttpClient client(server_->url());
     for (const std::string& kind : kinds) {
-      config += absl::StrFormat(
-          "- {kind: %s, plural: %ss, spec_schema_name: %s, require_spec_schema: true}\n", kind,
-          LowerCase(kind), kind);
+      api::JsonObject schema{{"$ref", "#/components/schemas/" + kind},
+                             {"components", made.at("document").at("components")}};
+      if (!GetParam().starts_with("3.0")) {
+        schema["$schema"] = "https://json-schema.org/draft/2020-12/schema";
+      }
+      const api::JsonObject definition{{"kind", kind},
+                                       {"plural", LowerCase(kind) + "s"},
+                                       {"schema_rules", false},
+                                       {"schema", schema}};
+      ASSERT_OK_AND_ASSIGN(const auto defined,
+                           client.Call({"PUT", "/api/v1/kinds/" + kind,
+                                        boost::json::serialize(definition), HaloServer::Admin()}));
+      ASSERT_EQ(defined.status, 201) << defined.body;
     }
-    ASSERT_OK_AND_ASSIGN(const std::string file, store_->directory().Write("config.yaml", config));
-    ASSERT_OK_AND_ASSIGN(server_, HaloServer::Start(*store_, {"--config", file}));
   }
 
   std::unique_ptr<TestStore> store_;

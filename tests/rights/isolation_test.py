@@ -21,7 +21,7 @@ ACTIONS = {"create", "patch", "delete", "force-delete", "revert", "restore", "re
 ID = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}")
 # Times, positions, cursors, and the random ids of requests and tokens may differ.
 VARYING = re.compile(r'\d{4}-\d\d-\d\dT[\d:.]+Z|\b[0-9a-f]{16}\b'
-                     r'|"(position|tx|until|next|next_cursor|trace_id)":[^,}]+')
+                     r'|"(position|etag|tx|until|next|next_cursor|trace_id)":[^,}]+')
 # They change the length too, and only a long answer has Vary.
 VARYING_HEADERS = {"Date", "Content-Length", "Vary", "ETag", "X-Halo-Cursor", "X-Request-ID"}
 WATCHES = [("member", {"streams": "resources,statuses"}), ("backups", {}),

@@ -43,7 +43,7 @@ void Client::ChangeKindUnderLoad(Replica& replica) {
 }
 
 void Client::DefineDisks(int maximum, Replica& replica) {
-  Send(replica, "PUT", kDiskKind,
+  Send(replica, "PUT", kDiskKind + "?confirm=All",
        absl::StrFormat(R"({"kind":"Disk","plural":"disks","schema_rules":%s,)"
                        R"("schema":{"properties":{"size":{"maximum":%d}}}})",
                        OneIn(2) ? "true" : "false", maximum));

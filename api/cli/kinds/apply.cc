@@ -28,6 +28,17 @@ struct WantedKind {
   }
   std::ostream& Warn() const { return std::cerr << "warning: " << Printable(name) << ": "; }
 
+  // Returns the types of the dry run's effects that the server makes only if they are confirmed.
+  std::string EffectsToConfirm() const {
+    std::set<std::string> types;
+    for (const JsonValue& effect : ListAt(preview, "effects")) {
+      if (FlagAt(effect, "needsConfirmation")) {
+        types.insert(TextAt(effect, "type"));
+      }
+    }
+    return JoinTexts(types, ",");
+  }
+
   std::string name;
   Document document;       // Its value is the definition.
   JsonValue preview = {};  // The dry run answered this.
@@ -74,6 +85,7 @@ class KindApplier {
     for (const WantedKind& kind : pending_) {
       WarnOfEffects(kind);
     }
+    RETURN_IF_ERROR(AskAboutEffects());
     while (!pending_.empty()) {
       RETURN_IF_ERROR(ApplyNext());
     }
@@ -185,8 +197,11 @@ class KindApplier {
     }
     ASSIGN_OR_RETURN(const std::string segment, PathSegment(kind.name));
     const bool skips = is_dry_run || MaySkipRules(kind);
+    // An answer on the terminal covers only the effects that were shown.
+    const std::string confirmed = flags_.is_confirmed ? "All" : kind.EffectsToConfirm();
     const std::string query = EncodeForm({{"dryRun", is_dry_run ? "All" : "false"},
                                           {"adopt", flags_.adopts ? "true" : ""},
+                                          {"confirm", confirmed},
                                           {"skipUnsupported", skips ? "true" : ""}});
     return HavingMember("result",
                         CallWithMethod(flags_.server, "PUT", "kinds/" + segment + "?" + query,
@@ -211,8 +226,8 @@ class KindApplier {
     }
   }
 
-  void AddWarnings(WantedKind& kind, const JsonValue& live) const {
-    PlannedChange change{kind.document.value, live, kind.preview};
+  void AddWarnings(WantedKind& kind) const {
+    PlannedChange change{kind.preview};
     for (const JsonValue& listed : ListAt(list_, "kinds")) {
       if (TextAt(listed, "kind") == kind.name) {
         change.resources = static_cast<std::size_t>(NumberAt(listed, "total"));
@@ -242,6 +257,20 @@ class KindApplier {
     }
   }
 
+  absl::Status AskAboutEffects() const {
+    std::vector<std::string> lists;
+    for (const WantedKind& kind : pending_) {
+      if (const std::string types = kind.EffectsToConfirm(); !types.empty()) {
+        lists.push_back(Printable(kind.name + ": " + types));
+      }
+    }
+    if (lists.empty() || flags_.is_dry_run || flags_.is_confirmed) {
+      return absl::OkStatus();
+    }
+    std::cerr << "these effects need your confirmation: " << JoinTexts(lists, "; ") << "\n";
+    return AskToConfirm("Go ahead?");
+  }
+
   absl::Status Preview(WantedKind& kind) const {
     absl::StatusOr<JsonValue> answer = Put(kind, /*is_dry_run=*/true);
     // Resources that outlived their kinds have the parent that this dry run had to leave out.
@@ -254,12 +283,10 @@ class KindApplier {
     if (!IsReady(kind) && TextAt(kind.preview, "result") == "unchanged") {
       kind.preview.at("result") = "changed";
     }
-    JsonValue live;
-    if (existing_.contains(kind.name)) {
-      ASSIGN_OR_RETURN(live, ReadDefinition(flags_.server, list_, kind.name));
-    }
-    AddWarnings(kind, live);
-    if (flags_.is_dry_run && !live.is_null() && TextAt(kind.preview, "result") != "unchanged") {
+    AddWarnings(kind);
+    if (flags_.is_dry_run && existing_.contains(kind.name) &&
+        TextAt(kind.preview, "result") != "unchanged") {
+      ASSIGN_OR_RETURN(JsonValue live, ReadDefinition(flags_.server, list_, kind.name));
       AddDifferences(kind, std::move(live));
     }
     const std::vector<std::string> skipped = NamesAt(kind.preview, "skippedRules");

@@ -177,6 +177,8 @@ void AddCommands(Command& halo) {
   apply.Add("--adopt", &flags.adopts, "move kinds of the configuration file into the journal");
   apply.Add("--skip-unsupported", &flags.skips_unsupported,
             "leave out the validation rules that Halo cannot run");
+  apply.Add("-y,--yes", &flags.is_confirmed,
+            "confirm effects such as a dropped adapter, schema or deletion delay");
   Command& remove = kinds.AddCommand("delete", "delete a kind that has no resources",
                                      "halo kinds delete Database");
   remove.Bind(Delete, flags);

@@ -15,6 +15,7 @@ struct KindFlags : resources::FileFlags {
   std::vector<std::string> adapters;
   std::string reason;
   bool is_dry_run = false;
+  bool is_confirmed = false;
   bool skips_unsupported = false;
   bool adopts = false;
 };

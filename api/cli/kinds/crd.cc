@@ -6,6 +6,7 @@
 #include <re2/re2.h>
 
 #include "api/common/json_path.h"
+#include "api/spec_schema/kind_definition.h"
 #include "api/spec_schema/values.h"
 #include "engine/base/guard.h"
 

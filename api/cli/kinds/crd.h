@@ -12,9 +12,6 @@
 
 namespace api::cli::kinds {
 
-// A schema records the group of its CRD in this extension.
-inline constexpr char kCrdGroupKeyword[] = "x-halo-crd-group";
-
 struct ConvertedCrd {
   JsonObject definition;  // It has `kind`, `plural` and the schema of the stored version's `spec`.
   std::vector<std::string> omitted;  // Each names a rule or a field outside `spec`.

@@ -2,7 +2,6 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/kinds/crd.h"
 #include "api/common/json_path.h"
 
 namespace api::cli::kinds {
@@ -10,19 +9,6 @@ namespace {
 
 std::string ResourcesOf(const PlannedChange& change) {
   return absl::StrFormat("%d resource%s", change.resources, change.resources == 1 ? "" : "s");
-}
-
-void AddOtherGroup(const PlannedChange& change, std::vector<std::string>& warnings) {
-  const std::string wanted = TextAt(ValueAt(change.wanted, "schema"), kCrdGroupKeyword);
-  const std::string live = TextAt(ValueAt(change.live, "schema"), kCrdGroupKeyword);
-  if (wanted.empty() || wanted == live || (live.empty() && change.resources == 0)) {
-    return;
-  }
-  warnings.push_back(absl::StrFormat(
-      "this CRD is of the group %s, but the kind %s; Halo has one kind for each name, so the CRD "
-      "replaces the schema of %s",
-      wanted, live.empty() ? "records no group" : "comes from the group " + live,
-      ResourcesOf(change)));
 }
 
 void AddMissingReferences(const PlannedChange& change, std::vector<std::string>& warnings) {
@@ -39,7 +25,6 @@ void AddMissingReferences(const PlannedChange& change, std::vector<std::string>&
 
 std::vector<std::string> WarningsOf(const PlannedChange& change) {
   std::vector<std::string> warnings = NamesAt(change.preview, "warnings");
-  AddOtherGroup(change, warnings);
   AddMissingReferences(change, warnings);
   return warnings;
 }

@@ -11,8 +11,6 @@
 namespace api::cli::kinds {
 
 struct PlannedChange {
-  const JsonValue& wanted;   // The definition.
-  const JsonValue& live;     // The one that it replaces, or null.
   const JsonValue& preview;  // The answer of the dry run.
   std::size_t resources = 0;
   // The dry run had to leave out these references, because their target kinds do not exist yet.

@@ -116,8 +116,6 @@ ApplyFlags& BindToFiles(Command& command, CommandFunction<ApplyFlags> function) 
   AddFileOptions(command, flags, true);
   command.Add("--prune", &flags.prunes, "also delete what matches -l and is in no file");
   command.Add("-l,--selector", &flags.selector, "the labels of what to prune, such as repo=fleet");
-  command.Add("--if-unchanged", &flags.needs_unchanged,
-              "refuse if a resource has changed since its document's generation");
   AddMaskFlags(command, flags.mask);
   return flags;
 }

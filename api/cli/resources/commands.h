@@ -28,7 +28,6 @@ struct ApplyFlags : ClientFlags, FileFlags {
   bool prunes = false;
   std::optional<std::string> selector;
   bool is_dry_run = false;
-  bool needs_unchanged = false;
 };
 absl::Status Apply(const ApplyFlags& flags, Format format, std::ostream& out);
 // Fails with kAborted and no message if there are differences, and otherwise with

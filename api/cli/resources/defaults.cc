@@ -1,8 +1,10 @@
 #include "api/cli/resources/defaults.h"
 
 #include "api/cli/resources/differences.h"
+#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
+#include "api/spec_schema/unlisted_fields.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
@@ -36,6 +38,19 @@ JsonObject SpecDefaults::Expected(const Node& node) {
 
 bool SpecDefaults::IsUnchanged(const Node& node) {
   return !node.live.is_null() && JsonEquals(WritablePart(node.live), Expected(node));
+}
+
+absl::Status SpecDefaults::CheckFieldsAreListed(const Node& node) {
+  const auto schema = SchemaOf(*node.kind).value_or(nullptr);
+  if (schema == nullptr) {
+    return absl::OkStatus();
+  }
+  const auto fields = FindUnlistedFields(*schema, ValueAt(node.document->value, "spec"));
+  return fields.empty() ? absl::OkStatus()
+                        : absl::FailedPreconditionError(
+                              "the schema does not list " + Printable(JoinTexts(fields, ", ")) +
+                              "; correct the document, or add `additionalProperties: true` to "
+                              "that object in the kind's schema");
 }
 
 absl::Status SpecDefaults::Validate(const Node& node) {

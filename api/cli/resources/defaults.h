@@ -19,6 +19,8 @@ class SpecDefaults {
   JsonObject Expected(const Node& node);
   // Whether the resource exists and is as Expected says.
   bool IsUnchanged(const Node& node);
+  // Fails if the schema is known and does not list a field of the document's spec.
+  absl::Status CheckFieldsAreListed(const Node& node);
   // Stands in for a dry run. Fails if the schema is known and refuses the wanted spec.
   absl::Status Validate(const Node& node);
 

@@ -16,6 +16,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/base/text.h"
+#include "projections/resources/document.h"
 
 namespace api::cli::resources {
 namespace {
@@ -27,29 +28,8 @@ constexpr char kBlanks[] = " \t\r\n";
 constexpr char kNothingToKeep[] = "there are no resources, and --prune refuses empty input";
 constexpr char kPartialPage[] = "the list has fewer items than its total, and --prune needs all";
 
-// The server sets the fields from `id` on, and `halo get` prints them.
 bool IsFieldOfResource(std::string_view field) {
-  static const std::set<std::string_view> fields = {"kind",
-                                                    "name",
-                                                    "spec",
-                                                    "labels",
-                                                    "owner_references",
-                                                    "references",
-                                                    "id",
-                                                    "href",
-                                                    "generation",
-                                                    "status",
-                                                    "tenancy",
-                                                    "created_time",
-                                                    "created_by",
-                                                    "updated_time",
-                                                    "updated_by",
-                                                    "deleted_time",
-                                                    "deleted_by",
-                                                    "delete_after",
-                                                    "delete_requested_by",
-                                                    "delete_refusal"};
-  return fields.contains(field);
+  return std::ranges::count(projections::kResourceMembers, field) > 0;
 }
 
 // Any other field beside `items` would be lost, so such a mapping is refused as a resource.

@@ -74,6 +74,7 @@ absl::Status Rehearsal::Check(Node& node) {
   if (IsDeleting(node.document->value)) {
     return absl::OkStatus();
   }
+  RETURN_IF_ERROR(defaults_.CheckFieldsAreListed(node));
   RETURN_IF_ERROR(CheckOwners(node));
   WarnOfDeletions(node);
   if (!IsWaiting(node.live) && defaults_.IsUnchanged(node)) {
@@ -201,24 +202,41 @@ absl::Status Rehearsal::CheckUnchanged(const Node& node) {
   // The generation is text if it comes from YAML.
   const double generation = std::max(NumberAt(document, "generation"),
                                      std::strtod(TextAt(document, "generation").c_str(), nullptr));
-  const bool is_same = !node.live.is_null() && TextOr(document, "id", node.id()) == node.id();
-  std::string why;
   if (generation <= 0) {
-    why = node.live.is_null() ? "" : "the document has no generation to compare";
-  } else if (!is_same) {
-    why = "the document's resource was deleted, or is on another server";
+    return absl::OkStatus();
+  }
+  std::string why;
+  if (node.live.is_null()) {
+    ASSIGN_OR_RETURN(const bool is_copy, IsOfAnotherServer(TextAt(document, "id")));
+    why = is_copy ? "" : "the document has a generation, but its resource no longer exists";
+  } else if (TextOr(document, "id", node.id()) != node.id()) {
+    why = "the document's generation is that of another resource with this name";
   } else if (!GUARD("cli.stale-document", generation == NumberAt(node.live, "generation"))) {
     why = absl::StrFormat("it has changed since the document's generation %.0f%s", generation,
                           ChangesSince(node, generation));
-    if (!flags_.needs_unchanged) {
-      WarnOnce(node.label() + ": " + why + "\n  apply overwrites that; --if-unchanged refuses");
-    }
   } else if (IsWaiting(node.live) && !IsWaiting(document)) {
     why = WaitingNote(node.live);
   }
-  return GUARD_AGAINST("cli.if-unchanged", flags_.needs_unchanged && !why.empty())
-             ? absl::FailedPreconditionError("--if-unchanged: " + why)
-             : absl::OkStatus();
+  return why.empty() ? absl::OkStatus()
+                     : absl::FailedPreconditionError(
+                           why +
+                           "\n  export it again, or delete `generation` from the document "
+                           "to apply it anyway");
+}
+
+// A resource that this server has deleted still has a history.
+absl::StatusOr<bool> Rehearsal::IsOfAnotherServer(const std::string& id) {
+  if (id.empty() || foreign_ids_.contains(id)) {
+    return !id.empty();
+  }
+  const absl::Status known =
+      client_.Get("resources/" + PercentEncode(id) + "/history?limit=1").status();
+  if (!absl::IsNotFound(known)) {
+    RETURN_IF_ERROR(known);
+    return false;
+  }
+  foreign_ids_.insert(id);
+  return true;
 }
 
 std::string Rehearsal::ChangesSince(const Node& node, double generation) {

@@ -19,8 +19,7 @@ class Rehearsal {
   // document.
   absl::Status Run(const std::vector<Node*>& nodes, Access access);
 
-  // Warns if the resource has changed since `halo get` printed its document, or fails with
-  // --if-unchanged.
+  // Fails if the document has a generation, and its resource has changed since or is gone.
   absl::Status CheckUnchanged(const Node& node);
 
  private:
@@ -31,6 +30,7 @@ class Rehearsal {
   absl::Status RefuseForOwner(const std::string& label, const JsonValue& owner) const;
   absl::Status AskAboutCreate(Node& node);
   absl::Status AskAboutPatch(const Node& node);
+  absl::StatusOr<bool> IsOfAnotherServer(const std::string& id);
   std::string ChangesSince(const Node& node, double generation);
   void WarnOfDeletions(const Node& node);
   void WarnOnce(const std::string& warning);
@@ -42,6 +42,7 @@ class Rehearsal {
   bool only_reads_ = false;
   std::set<std::string> warnings_;
   std::set<std::string> restored_ids_;    // The run cancels their deletions.
+  std::set<std::string> foreign_ids_;     // This server has never had them.
   std::set<const Node*> staying_owners_;  // Neither they nor their owners wait.
   Progress progress_{"checking", 0};
 };

@@ -1,5 +1,7 @@
 #include "api/control/kinds/effects.h"
 
+#include <set>
+
 #include <absl/strings/str_format.h>
 
 #include "api/common/json_fields.h"
@@ -17,6 +19,13 @@ namespace api {
 namespace {
 
 constexpr std::size_t kRefusedListed = 100;
+
+// These effects lose data or a safeguard, and a definition that merely omits a key can have them.
+// The last two may hide one of the others.
+constexpr std::string_view kEffectsToConfirm[] = {
+    "removed",         "adapters-dropped",     "delay-shortened", "cascade",
+    "schema-dropped",  "rules-dropped",        "default-changed", "default-removed",
+    "other-crd-group", "verification-dropped", "more-fields",     "unchecked"};
 
 // Returns the errors that the schema finds in the whole of a stored spec.
 JsonArray ErrorsOfStoredSpec(const SpecSchema& schema, JsonValue spec, std::string_view text) {
@@ -43,15 +52,20 @@ std::string DelayShown(const KindDefinition& definition) {
   return TextOr(KindDefinition{definition.descriptor, nullptr}.ToJson(), "deletion_delay", "none");
 }
 
+std::string CrdGroupOf(const KindDefinition& definition) {
+  return definition.schema == nullptr ? "" : TextAt(definition.schema->source(), kCrdGroupKeyword);
+}
+
 // Looks at each resource once, and then words the counts.
 class KindForecast {
  public:
   // `registry` has the new definition. All arguments must outlive it.
   KindForecast(const KindDefinition& before, const KindDefinition& after,
                const projections::Registry& registry, const projections::ResourcesImage& image,
-               const projections::StatusesImage& statuses)
+               const projections::StatusesImage& statuses, const ForecastOptions& options)
       : before_(before),
         after_(after),
+        options_(options),
         changes_anything_(CanonicalJson(before.ToJson()) != CanonicalJson(after.ToJson())),
         changes_conditions_(ConditionsFingerprint(before.descriptor) !=
                             ConditionsFingerprint(after.descriptor)),
@@ -81,10 +95,13 @@ class KindForecast {
     SayAdapters();
     SayDeletions();
     SayChecks();
+    SaySchema();
     for (const auto& [key, change] : fields_.changes()) {
       SayField(key.first, key.second, change);
     }
     Say("more-fields", fields_.specs_with_more(), "further fields are affected in ", "");
+    Say("unchecked", changes_anything_ ? unchecked : 0, "the effects on ",
+        " are unknown, because the server had no time to check them");
     return {{"refused",
              JsonObject{{"total", refused_}, {"unchecked", unchecked}, {"items", refused_items_}}},
             {"effects", effects_}};
@@ -101,7 +118,7 @@ class KindForecast {
     const std::string_view text = schemas::Text(resource.table().spec());
     JsonValue spec = ParseJson(text).value.value_or(nullptr);
     fields_.Add(spec);
-    if (after_.schema == nullptr) {
+    if (after_.schema == nullptr || !options_.validates_specs) {
       return;
     }
     if (const JsonArray errors = ErrorsOfStoredSpec(*after_.schema, std::move(spec), text);
@@ -117,15 +134,30 @@ class KindForecast {
   // The message has the number of resources between `start` and `end`.
   void Say(const char* type, std::size_t count, const std::string& start, const std::string& end,
            const std::string& field = "") {
-    if (count == 0) {
-      return;
+    if (count > 0) {
+      AddEffect(type, count,
+                absl::StrFormat("%s%d resource%s%s", start, count, count == 1 ? "" : "s", end),
+                field);
     }
-    JsonObject effect{{"type", type},
-                      {"resources", count},
-                      {"message", absl::StrFormat("%s%d resource%s%s", start, count,
-                                                  count == 1 ? "" : "s", end)}};
+  }
+
+  // A kind that loses a safeguard loses it for its later resources too.
+  void SayLoss(const char* type, std::size_t count, const std::string& start,
+               const std::string& end) {
+    if (count == 0 && !before_.descriptor.kind.empty()) {
+      AddEffect(type, count, start + "future resources" + end, "");
+    }
+    Say(type, count, start, end);
+  }
+
+  void AddEffect(std::string_view type, std::size_t count, const std::string& message,
+                 const std::string& field) {
+    JsonObject effect{{"type", type}, {"resources", count}, {"message", message}};
     if (!field.empty()) {
       effect["field"] = field;
+    }
+    if (changes_anything_ && std::ranges::count(kEffectsToConfirm, type) > 0) {
+      effect["needsConfirmation"] = true;
     }
     effects_.emplace_back(std::move(effect));
   }
@@ -138,8 +170,8 @@ class KindForecast {
     Say("owners-removed", counts.removed_owners, "that also finishes the deletion of ",
         " among their owners");
     if (!dropped.empty()) {
-      Say("adapters-dropped", all_ - counts.removed, "a deletion of ",
-          " no longer waits for the cleanup by " + dropped);
+      SayLoss("adapters-dropped", all_ - counts.removed, "a deletion of ",
+              " no longer waits for the cleanup by " + dropped);
     }
     if (const std::string added = AdaptersOnlyIn(after_, before_); !added.empty()) {
       Say("adapters-added", all_, "Halo neither reconciles nor removes ",
@@ -157,15 +189,15 @@ class KindForecast {
     const std::string delay = absl::StrFormat("deletion_delay goes from %s to %s, which ",
                                               DelayShown(before_), DelayShown(after_));
     if (after.deletion_delay < before.deletion_delay) {
-      Say("delay-shortened", active_ - scheduled_,
-          delay + "leaves less time to cancel a deletion of ", "");
+      SayLoss("delay-shortened", active_ - scheduled_,
+              delay + "leaves less time to cancel a deletion of ", "");
     } else if (after.deletion_delay > before.deletion_delay) {
       Say("delay-lengthened", scheduled_, delay + "postpones the scheduled deletion of ", "");
     }
     constexpr auto kCascade = projections::OnParentDelete::kCascade;
     if (before.on_parent_delete != kCascade && after.on_parent_delete == kCascade) {
-      Say("cascade", active_, "the deletion of an owner is no longer refused because of ",
-          ", but deletes them too");
+      SayLoss("cascade", active_, "the deletion of an owner is no longer refused because of ",
+              ", but deletes them too");
     } else if (before.on_parent_delete == kCascade && after.on_parent_delete != kCascade) {
       Say("restrict", active_, "the deletion of an owner no longer deletes ",
           ", but is refused because of them");
@@ -177,16 +209,39 @@ class KindForecast {
         ", whose files `halo apply` refuses");
     Say("references", unfit_references_, "the references of ",
         " do not fit the definition; they stay, but a write that sets references must fit");
-    if (after_.descriptor.verified_reports && !before_.descriptor.verified_reports) {
+    // With tenants, reports are verified whatever the kind says.
+    if (options_.has_tenants ||
+        after_.descriptor.verified_reports == before_.descriptor.verified_reports) {
+      return;
+    }
+    if (after_.descriptor.verified_reports) {
       Say("verified-reports", all_, "a report on ",
           " needs the token of its adapter, the system or an admin; stored reports stay");
+    } else {
+      SayLoss("verification-dropped", all_, "every client can report on ", " in an adapter's name");
     }
+  }
+
+  void SaySchema() {
     if (before_.schema != nullptr && after_.schema == nullptr) {
-      Say("schema-dropped", active_, "the kind loses its schema, so changes of ",
-          " are no longer validated");
-    } else if (before_.schema != nullptr && before_.schema->has_rules() &&
-               !after_.schema->has_rules()) {
-      Say("rules-dropped", active_, "defaults and validation rules no longer apply to ", "");
+      SayLoss("schema-dropped", active_, "the kind loses its schema, so changes of ",
+              " are no longer validated");
+    } else if (before_.schema != nullptr && changes_anything_ &&
+               DropsRules(*before_.schema, *after_.schema)) {
+      SayLoss("rules-dropped", active_,
+              after_.schema->has_rules() ? "some validation rules no longer apply to "
+                                         : "defaults and validation rules no longer apply to ",
+              "");
+    }
+    const std::string wanted = CrdGroupOf(after_);
+    const std::string live = CrdGroupOf(before_);
+    if (!wanted.empty() && wanted != live && (!live.empty() || all_ > 0)) {
+      SayLoss("other-crd-group", all_,
+              absl::StrFormat("this CRD is of the group %s, but the kind %s; Halo has one kind for "
+                              "each name, so the CRD replaces the schema of ",
+                              wanted,
+                              live.empty() ? "records no group" : "comes from the group " + live),
+              "");
     }
   }
 
@@ -223,6 +278,7 @@ class KindForecast {
 
   const KindDefinition& before_;
   const KindDefinition& after_;
+  const ForecastOptions& options_;
   const bool changes_anything_;
   const bool changes_conditions_;
   projections::SettleForecast settling_;
@@ -241,7 +297,7 @@ class KindForecast {
 
 absl::StatusOr<JsonObject> ForecastKindChange(KindCatalog& catalog, const engine::View& view,
                                               const KindDefinition& definition,
-                                              engine::Deadline stop) {
+                                              const ForecastOptions& options) {
   const std::string& kind = definition.descriptor.kind;
   ASSIGN_OR_RETURN(const auto* image, engine::ImageIn<projections::ResourcesImage>(view));
   ASSIGN_OR_RETURN(const auto* statuses, engine::ImageIn<projections::StatusesImage>(view));
@@ -250,17 +306,33 @@ absl::StatusOr<JsonObject> ForecastKindChange(KindCatalog& catalog, const engine
   const KindsPtr served = catalog.Load(view).value_or(nullptr);
   const KindDefinition before =
       (served == nullptr ? std::nullopt : served->DefinitionOf(kind)).value_or(KindDefinition());
-  KindForecast forecast(before, definition, after.registry, *image, *statuses);
+  KindForecast forecast(before, definition, after.registry, *image, *statuses, options);
   std::size_t unchecked = 0;
   for (const projections::ResourceEntry* resource :
        ResourcesSeenBy(projections::TenantScope::UnionOf({{{}, {kind}}}), *image)) {
-    if (stop.HasPassed()) {
+    if (options.stop.HasPassed()) {
       ++unchecked;
     } else {
       forecast.Add(*resource);
     }
   }
   return forecast.Finish(unchecked);
+}
+
+std::string UnconfirmedEffects(const JsonObject& forecast,
+                               const std::vector<std::string_view>& confirmed) {
+  std::set<std::string> types(confirmed.begin(), confirmed.end());
+  std::vector<std::string> messages;
+  for (const JsonValue& effect : forecast.at("effects").get_array()) {
+    if (const std::string type = TextAt(effect, "type");
+        FlagAt(effect, "needsConfirmation") && std::ranges::count(confirmed, type) == 0) {
+      types.insert(type);
+      messages.push_back(TextAt(effect, "message"));
+    }
+  }
+  return messages.empty() ? ""
+                          : absl::StrFormat("%s; if you mean that, give --yes (confirm=%s)",
+                                            JoinTexts(messages, "; "), JoinTexts(types, ","));
 }
 
 }  // namespace api

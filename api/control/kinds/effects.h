@@ -7,11 +7,21 @@
 
 namespace api {
 
+struct ForecastOptions {
+  engine::Deadline stop;  // The resources that are left then are counted as unchecked.
+  bool has_tenants = false;
+  bool validates_specs = true;  // Otherwise `refused` lists no resource.
+};
+
 // Returns the members `refused` and `effects` of a dry run's answer. They cover all tenants, so
-// they are only for an admin. The resources that are left at `stop` are counted as unchecked.
-// Fails as the view's streams do, and as KindCatalog::WithChange.
+// they are only for an admin. Fails as the view's streams do, and as KindCatalog::WithChange.
 absl::StatusOr<JsonObject> ForecastKindChange(KindCatalog& catalog, const engine::View& view,
                                               const KindDefinition& definition,
-                                              engine::Deadline stop);
+                                              const ForecastOptions& options);
+
+// Returns why the change must wait for a confirmation, or an empty text. `confirmed` has types of
+// effects.
+std::string UnconfirmedEffects(const JsonObject& forecast,
+                               const std::vector<std::string_view>& confirmed);
 
 }  // namespace api

@@ -102,6 +102,24 @@ class KindWriter {
     return absl::OkStatus();
   }
 
+  absl::StatusOr<JsonObject> Forecast(const engine::View& view) const {
+    return ForecastKindChange(
+        host_.kinds, view, *definition_,
+        {.stop = engine::Deadline::After(request().deadline().Remaining() / 2),
+         .has_tenants = host_.authenticator.options().tenant.enabled,
+         .validates_specs = IsDryRun(request())});
+  }
+
+  // Returns an empty text if the write may go ahead.
+  absl::StatusOr<std::string> WhyUnconfirmed(const engine::View& view) const {
+    const std::vector<std::string_view> confirmed = QueryItems(request(), "confirm");
+    if (!definition_ || IsDryRun(request()) || std::ranges::count(confirmed, "All") > 0) {
+      return std::string();
+    }
+    ASSIGN_OR_RETURN(const JsonObject forecast, Forecast(view));
+    return UnconfirmedEffects(forecast, confirmed);
+  }
+
   absl::StatusOr<Response> Attempt() const {
     ASSIGN_OR_RETURN(const engine::ViewPtr view, host_.store.main().coalescer().JoinAndWait());
     ASSIGN_OR_RETURN(const auto* stored, engine::ImageIn<projections::StoredKinds>(*view));
@@ -117,9 +135,9 @@ class KindWriter {
         KindChange::Prepare(host_.kinds, *view, kind_, definition_ ? &*definition_ : nullptr));
     JsonObject answer;
     if (definition_ && IsDryRun(request())) {
-      const auto stop = engine::Deadline::After(request().deadline().Remaining() / 2);
-      ASSIGN_OR_RETURN(answer, ForecastKindChange(host_.kinds, *view, *definition_, stop));
+      ASSIGN_OR_RETURN(answer, Forecast(*view));
     }
+    ASSIGN_OR_RETURN(const std::string unconfirmed, WhyUnconfirmed(*view));
     answer["kind"] = kind_;
     answer["skippedRules"] = JsonArray(skipped_.begin(), skipped_.end());
     if (definition_ && definition_->schema != nullptr) {
@@ -132,6 +150,10 @@ class KindWriter {
       ASSIGN_OR_RETURN(engine::Proposal proposal, change.Propose(call_.caller.actor, context));
       if (!definition_ && !is_stored) {
         return StepDecision{ControlError(404, "there is no such kind")};
+      }
+      // It is refused only here, so that a retry gets its stored response.
+      if (!unconfirmed.empty()) {
+        return StepDecision{ControlError(409, unconfirmed)};
       }
       answer["result"] = proposal.audit ? result : "unchanged";
       StepDecision decision{
@@ -180,7 +202,8 @@ void AddKindDefinitionRoutes(Host& host) {
       {Method::kGet, kPattern, Access::kBrowse,
        Read{std::bind_front(ShowKind, std::cref(host.kinds))}},
       {Method::kPut, kPattern, Access::kAdmin, write,
-       KnownParameters{.single = {kDryRunParameter, "adopt", "skipUnsupported"}}},
+       KnownParameters{.single = {kDryRunParameter, "adopt", "skipUnsupported"},
+                       .lists = {"confirm"}}},
       {Method::kDelete, kPattern, Access::kAdmin, write,
        KnownParameters{.single = {kDryRunParameter}}},
   });

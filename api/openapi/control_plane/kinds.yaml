@@ -29,6 +29,10 @@ paths:
           in: query
           description: Lets the definition replace a kind of the configuration file.
           schema: {type: boolean}
+        - name: confirm
+          in: query
+          description: The types of the effects that you accept, with commas between them, or `All`.
+          schema: {type: string}
         - name: skipUnsupported
           in: query
           description: Leaves out the validation rules that Halo cannot run.
@@ -85,7 +89,7 @@ components:
         conditions: {type: array, items: {type: object, additionalProperties: true}}
         name_min_len: {type: integer}
         name_max_len: {type: integer}
-        verified_reports: {type: boolean}
+        verified_reports: {type: boolean, description: A server with tenants verifies all reports.}
         deletion_delay: {type: string, description: "A DELETE waits this long, such as `1h`."}
         spec_schema_name: {type: string, description: Errors call the schema by this name.}
         require_spec_schema: {type: boolean}
@@ -139,6 +143,7 @@ components:
         resources: {type: integer, description: "How many are affected, without the unchecked ones."}
         field: {type: string, description: "The path in the spec, where `*` stands for any item or key."}
         message: {type: string}
+        needsConfirmation: {type: boolean, description: The PUT gets 409 unless `confirm` names the type.}
     RefusedResources:
       type: object
       description: The dry run of a PUT lists the active resources whose specs the schema would refuse.

@@ -1,7 +1,6 @@
 kind: Database
 plural: databases
 required_adapters: [provisioner]
-verified_reports: true
 deletion_delay: 1h
 schema:
   type: object
@@ -14,4 +13,3 @@ plural: databaseusers
 parent_kind: Database
 on_parent_delete: cascade
 required_adapters: [accounts]
-verified_reports: true

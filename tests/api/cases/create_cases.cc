@@ -1,5 +1,7 @@
 // Cases 1 to 18 of the resource API: create, validate, read.
 
+#include <array>
+
 #include <gmock/gmock.h>
 
 #include "tests/api/cases/suites.h"
@@ -43,6 +45,29 @@ TEST_P(CreateCases, AClusterIsCreated) {  // 1
   EXPECT_EQ(read.status, 200);
   EXPECT_EQ(read.body, made.body);
   EXPECT_EQ(read.Header("etag"), made.Header("etag"));
+}
+
+TEST_P(CreateCases, AnUnknownMemberIsRefusedButWhatWasReadIsNot) {
+  api::JsonValue read = MakeCluster(FreshName("read-"));
+  const std::string path = Text(read, "href");
+  read.at("name") = FreshName("copy-");
+  EXPECT_EQ(Call("POST", kBase + "/clusters", api::CanonicalJson(read)).status, 201);
+  const std::string cluster = R"({"kind":"Cluster","name":"typo","spec":{},)";
+  const std::string report = R"({"adapter":"dns","observed_generation":1,)";
+  for (const auto& [target, body, field] : std::vector<std::array<std::string, 3>>{
+           {kBase + "/clusters", cluster + R"("lables":{}})", "lables"},
+           {kBase + "/resources", cluster + R"("lables":{}})", "lables"},
+           {kBase + "/clusters", cluster + R"("references":{"a":[{"di":"x"}]}})",
+            "references.a.di"},
+           {path + "/force-delete", R"({"reason":"r","dryRun":true})", "dryRun"},
+           {path + "/statuses", report + R"("date":{}})", "date"},
+           {path + "/statuses", report + R"("conditions":[{"mesage":""}]})",
+            "conditions[0].mesage"},
+           {path + "/statuses", report + R"("metadata":{"job":""}})", "metadata.job"}}) {
+    const Answer refused = Call("POST", target, body);
+    EXPECT_EQ(refused.status, 400) << body;
+    EXPECT_THAT(refused.body, HasSubstr("unknown member " + field + ";"));
+  }
 }
 
 TEST_P(CreateCases, AnOperatorsTokenNamesTheActor) {

@@ -107,13 +107,13 @@ TEST_P(ListCases, WhatCannotBeNarrowedIsRefused) {
   EXPECT_EQ(Text(Member(filter.Json(), "errors").get_array().at(0), "field"), "reftype");
 }
 
-TEST_P(ListCases, AListOfEveryKindKnowsNoReferences) {
+TEST_P(ListCases, AListOfEveryKindFiltersByReferencesToo) {
   EXPECT_EQ(Get(kBase + "/resources?ref_type=dep").status, 400);
   EXPECT_EQ(Get(kBase + "/resources?ref_target_id=x").status, 400);
-  const api::JsonValue list = Get(kBase + "/resources?size=1").Json();
+  MakeChannel(FreshName("no-referrer-"));
   const Answer filter = Get(kBase + "/resources?size=1&ref_type=dep&ref_target_id=x");
   EXPECT_EQ(filter.status, 200);
-  EXPECT_EQ(Text(filter.Json(), "total"), Text(list, "total"));
+  EXPECT_EQ(Text(filter.Json(), "total"), "0");
 }
 
 TEST_P(ListCases, FreshnessIsAChoice) {

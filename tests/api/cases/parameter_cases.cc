@@ -53,25 +53,37 @@ TEST_P(BadInputCases, BlankParametersAreAbsent) {
     const Answer answer =
         AsAdmin("GET", target + (target.ends_with("kind=") ? "+&fields=id" : "+"));
     EXPECT_EQ(answer.status, 200) << target;
-    EXPECT_EQ(answer.Header("x-halo-ignored-parameters"), "") << target;
   }
   EXPECT_EQ(Text(Get(kBase + "/channels?search=&search=name='none'").Json(), "total"), "0");
 }
 
-TEST_P(BadInputCases, UnknownParametersAreNamedInAHeader) {
-  const auto ignored = [this](const std::string& target) {
-    const Answer answer = AsAdmin("GET", target);
-    EXPECT_EQ(answer.status, 200) << target;
-    return answer.Header("x-halo-ignored-parameters");
-  };
-  EXPECT_EQ(ignored(kBase + "/channels?pageSize=1&size=1&order=name&pageSize=2&kind=X"),
-            "pageSize, kind");
-  EXPECT_EQ(ignored(kBase + "/resources?ref_type=a&ref_target_id=b&fields=id"),
-            "ref_type, ref_target_id");
-  EXPECT_EQ(ignored("/api/v1/audit?user=ann&a%0D%0Ab"), "user, a%0D%0Ab");
-  EXPECT_EQ(ignored("/api/v1/killswitch?a&" + std::string(600, 'b')), "a, ...");
+TEST_P(BadInputCases, UnknownParametersAreRefused) {
   const std::string channel = Text(MakeChannel(FreshName("q-")), "href");
-  EXPECT_EQ(Call("DELETE", channel + "?force=true").Header("x-halo-ignored-parameters"), "force");
+  const std::map<std::string, std::string> names = {
+      {kBase + "/channels?labelSelector=env%3Ddev", "labelSelector; this route takes as_of, "},
+      {kBase + "/channels?size=1&serach=name='a'", "serach"},
+      {kBase + "/channels?kind=Cluster", "kind"},
+      {channel + "/history?curser=", "curser"},
+      {"/api/v1/audit?a%0D%0Ab", "a%0D%0Ab"},
+      {"/api/v1/killswitch?" + std::string(600, 'b'), "bbb"}};
+  for (const auto& [target, name] : names) {
+    const Answer answer = AsAdmin("GET", target);
+    EXPECT_EQ(answer.status, 400) << target;
+    EXPECT_THAT(answer.body, HasSubstr("unknown parameter " + name));
+  }
+  EXPECT_EQ(Call("DELETE", channel + "?force=true").status, 400);
+  EXPECT_EQ(Get(channel + "?&").status, 200);
+  EXPECT_EQ(Get("/api/v1/audit?user=ann").status, 401);
+  EXPECT_EQ(AsAdmin("GET", "/api/v1/killswitch?freshness=cached").status, 200);
+}
+
+TEST_P(BadInputCases, HyperFleetsParametersAreKnown) {
+  const std::string channel = Text(MakeChannel(FreshName("q-")), "href");
+  const std::string of_list = "?page=1&size=5&pageSize=5&order=name&search=name='a'";
+  for (const std::string& target : {kBase + "/channels" + of_list, kBase + "/resources" + of_list,
+                                    channel + "/statuses" + of_list, channel + "?search=id='a'"}) {
+    EXPECT_EQ(Get(target).status, 200) << target;
+  }
 }
 
 TEST_P(ListCases, BlankOrderItemsAreDropped) {

@@ -23,6 +23,32 @@ TEST_P(PatchCases, ASpecIsReplaced) {  // 20
   EXPECT_EQ(Text(*reconciled, "observed_generation"), "2");
 }
 
+TEST_P(PatchCases, AMergePatchChangesOnlyWhatItNames) {
+  const std::string spec = R"({"backups":true,"big":9007199254740993,"disk":{"a":1,"b":[1,2]}})";
+  const std::string path = Text(MakeCluster(FreshName("merge-"), spec), "href");
+  const auto patch = [&](const std::string& body,
+                         const char* type = "Application/Merge-Patch+JSON; charset=utf-8") {
+    return Call("PATCH", path, body, {{"Content-Type", type}});
+  };
+  patch(R"({"labels":{"a":"1","b":"2"}})");
+  const Answer merged =
+      patch(R"({"spec":{"disk":{"a":null,"b":[3],"c":{"d":null}}},"labels":{"a":null,"c":"3"}})");
+  EXPECT_EQ(Text(merged.Json(), "spec"),
+            R"({"backups":true,"big":9007199254740993,"disk":{"b":[3],"c":{}}})");
+  EXPECT_EQ(Text(merged.Json(), "labels"), R"({"b":"2","c":"3"})");
+  EXPECT_EQ(patch(R"({"spec":{}})").body, merged.body);
+  for (const char* wrong : {R"({"spec":null})", R"({"spec":[]})", R"({"name":null})", "[]", "{}"}) {
+    EXPECT_EQ(patch(wrong).status, 400) << wrong;
+  }
+  EXPECT_EQ(patch(R"({"spec":{}})", "application/strategic-merge-patch+json").status, 400);
+  EXPECT_TRUE(Member(patch(R"({"labels":null})").Json(), "labels").is_null());
+  EXPECT_EQ(Text(patch(R"({"spec":{"a":1}})", "application/json").Json(), "spec"), R"({"a":1})");
+  EXPECT_EQ(Call("PATCH", kBase + "/clusters/none", R"({"spec":{}})",
+                 {{"Content-Type", "application/merge-patch+json"}})
+                .status,
+            404);
+}
+
 TEST_P(PatchCases, LabelsAreReplaced) {  // 21
   const std::string path = kBase + "/clusters/" + Text(MakeCluster(FreshName("labels-")), "id");
   const Answer first = Call("PATCH", path, R"({"labels":{"a":"1","b":"2"}})");

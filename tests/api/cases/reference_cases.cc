@@ -150,6 +150,15 @@ TEST_P(ReferenceCases, TheRootRouteKnowsThemToo) {  // 76
   EXPECT_THAT(TargetsOf(path, "dep"), ElementsAre(target));
 }
 
+TEST_P(ReferenceCases, AMergePatchKeepsTheTypesThatItDoesNotName) {
+  const std::string target = NewTarget();
+  const std::string source = NewSource(target);
+  const Headers merge = {{"Content-Type", "application/merge-patch+json"}};
+  EXPECT_EQ(Call("PATCH", source, R"({"references":{}})", merge).status, 200);
+  EXPECT_THAT(TargetsOf(source, "dep"), ElementsAre(target));
+  ExpectInvalid(Call("PATCH", source, R"({"references":{"dep":null}})", merge), "dep");
+}
+
 TEST_P(ReferenceCases, APatchReplacesThem) {  // 77
   const std::string first = NewTarget();
   const std::string second = NewTarget();
@@ -221,6 +230,7 @@ TEST_P(ReferenceCases, AListShowsTheSourcesOfATarget) {  // 80
   ASSERT_EQ(found.status, 200) << found.body;
   EXPECT_THAT(ItemIds(found.Json()), ElementsAre(IdIn(one), IdIn(both)));
   EXPECT_EQ(Text(found.Json(), "total"), "2");
+  EXPECT_EQ(Get(kBase + "/resources?ref_type=link&ref_target_id=" + target).body, found.body);
   EXPECT_THAT(ItemIds(list("size=1&page=2&ref_type=link&ref_target_id=" + target).Json()),
               ElementsAre(IdIn(both)));
   EXPECT_THAT(ItemIds(list("order=created_time&ref_type=link&ref_target_id=" + target).Json()),

@@ -65,7 +65,7 @@ TEST_P(StatusCases, AReportIsStoredAndListed) {  // 47
       cluster, R"({"adapter":"dns","observed_generation":1,"conditions":[)"
                R"({"type":"Available","status":"True","reason":"Up","message":"all of it"},)"
                R"({"type":"Applied","status":"True"},{"type":"Health","status":"True"}],)"
-               R"("data":{"big":9007199254740993},"unknown":1,)"
+               R"("data":{"big":9007199254740993},)"
                R"("metadata":{"job_name":"j","attempt":2,"started_time":"2026-01-01T00:00:00Z"}})");
   ASSERT_EQ(put.status, 201) << put.body;
   EXPECT_EQ(Text(put.Json(), "data"), R"({"big":9007199254740993})");
@@ -74,6 +74,7 @@ TEST_P(StatusCases, AReportIsStoredAndListed) {  // 47
   EXPECT_EQ(Text(list, "total"), "1");
   ASSERT_EQ(Member(list, "items").get_array().size(), 1u);
   EXPECT_EQ(Member(list, "items").get_array()[0], put.Json());
+  EXPECT_EQ(Put(cluster, put.body).status, 201);
   const std::string nothing = kBase + "/clusters/01936d3c-0000-7000-8000-000000000000";
   EXPECT_EQ(Get(nothing + "/statuses").status, 404);
   EXPECT_EQ(Put(nothing, Report("dns", 1)).status, 404);

@@ -124,6 +124,7 @@ TEST_P(TenantCases, TheSystemReportsStatusesAndChangesNothingElse) {
   ExpectForbidden(Call("PATCH", path, R"({"spec":{"a":1}})", System()));
   ExpectForbidden(Call("DELETE", path, "", System()));
   ExpectForbidden(Call("POST", path + "/force-delete", R"({"reason":"x"})", System()));
+  ExpectForbidden(Call("PUT", path + "/statuses", Report("dns", 1), Org(org)));
   EXPECT_EQ(Call("GET", path, "", Org(org)).body, made.body);
   const Answer put = Call("PUT", path + "/statuses", Report("dns", 1), System());
   EXPECT_EQ(put.status, 201) << put.body;

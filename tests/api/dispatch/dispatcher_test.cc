@@ -417,7 +417,7 @@ TEST_F(DispatcherTest, FullWorkersRefuse) {
       return JsonResponse(200, "");
     };
   };
-  dispatcher_->Add({{Method::kGet, "/api/v1/long", Access::kPublic, Read{slow}}});
+  dispatcher_->Add({{Method::kGet, "/api/v1/long", Access::kPublic, Read{slow}, {{"hold"}}}});
   Slot first;
   Slot second;
   Slot third;

@@ -205,7 +205,7 @@ TEST_F(WatchTest, BlanksInParametersAreDropped) {
 TEST_F(WatchTest, NoParameterIsIgnoredSilently) {
   const auto server = StartServer();
   RawClient misspelt(server->address());
-  EXPECT_EQ(Open(misspelt, "?stream=killswitch").Header("X-Halo-Ignored-Parameters"), "stream");
+  EXPECT_EQ(Open(misspelt, "?stream=killswitch").status, 400);
   RawClient repeated(server->address());
   EXPECT_EQ(Open(repeated, "?streams=resources&streams=killswitch", "").status, 401);
 }

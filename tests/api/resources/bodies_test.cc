@@ -71,7 +71,7 @@ TEST(BodiesTest, TypedCreatesAreCheckedInOrder) {
   EXPECT_EQ(Typed(R"({"kind":"Cluster","name":"abc","spec":{},"references":{"x":[]}})"),
             "VAL-000 references");
   EXPECT_EQ(Typed(R"({"kind":"Cluster","name":"abc","spec":{},"references":{},"labels":null,)"
-                  R"("id":1,"tenancy":2,"anything":[]})"),
+                  R"("id":1,"tenancy":2,"status":[]})"),
             "ok");
 }
 
@@ -295,13 +295,17 @@ TEST(ProblemsTest, EntityTagsComeBackAsVersions) {
   const auto match = [](const std::string& header) {
     return IfMatch(*MakeRequest("PATCH", "/x", {{"If-Match", header}}));
   };
-  EXPECT_EQ(EntityTag(engine::Position{17}), "\"17-0\"");
-  EXPECT_THAT(match("\"17-0\""), ElementsAre(engine::Position{17}));
-  EXPECT_THAT(match("\"17-3\", \"18-0\""), ElementsAre(engine::Position{17}, engine::Position{18}));
+  using projections::ResourceVersion;
+  const ResourceVersion version{engine::Position{17}, 0xAB};
+  const std::string tag = EntityTag(version.position, version.digest, engine::Position{3});
+  EXPECT_EQ(tag, "\"17-3-00000000000000ab\"");
+  EXPECT_THAT(match(tag + ", \"18-0\""),
+              ElementsAre(version, ResourceVersion{engine::Position{18}}));
   EXPECT_TRUE(match("*").empty());
   EXPECT_TRUE(IfMatch(*MakeRequest("PATCH", "/x")).empty());
-  for (const std::string odd : {"17-0", "W/17-0", "\"x\"", "\"17\"", "\"\"", ""}) {
-    EXPECT_THAT(match(odd), ElementsAre(engine::Position::kBeforeFirst)) << odd;
+  for (const std::string odd :
+       {"17-0", "W/17-0", "\"x\"", "\"17\"", "\"17-0-\"", "\"17-0-a", "\"\"", ""}) {
+    EXPECT_THAT(match(odd), ElementsAre(ResourceVersion())) << odd;
   }
 }
 

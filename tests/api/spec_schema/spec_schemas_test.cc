@@ -23,6 +23,7 @@ components:
     OddSpec: {x-kubernetes-validations: [{rule: self.odd()}]}
     WordSpec: {properties: {word: {pattern: '^[[:alnum:]]+$', anyOf: null}}, required: null}
     TypoSpec: {type: integer, x-kubernetes-validations: [{rule: self != '0'}]}
+    GrowingSpec: {properties: {size: {x-kubernetes-validations: [{rule: self >= oldSelf}]}}}
     BrokenSpec: {pattern: '('}
 )";
 
@@ -51,15 +52,17 @@ TEST(SpecSchemasTest, AKindHasTheSchemaThatItNames) {
   EXPECT_TRUE(SpecSchemas().Check("Apple", Json("{}")).empty());
 }
 
-TEST(SpecSchemasTest, AFilesRulesApplyOnlyOnRequest) {
-  for (const std::optional<bool> rules : {std::optional<bool>(), {false}, {true}}) {
-    const auto schemas = SpecSchemas::Create(kDocument, Apples("RedSpec", true, rules)).value();
-    EXPECT_EQ(schemas.Find("Apple")->has_rules(), rules == true);
-    EXPECT_EQ(schemas.warnings().empty(), rules.has_value());
+TEST(SpecSchemasTest, AFilesRulesAlwaysApply) {
+  for (const std::optional<bool> rules : {std::optional<bool>(), {true}}) {
+    const auto schemas =
+        SpecSchemas::Create(kDocument, Apples("GrowingSpec", false, rules)).value();
+    EXPECT_EQ(schemas.Find("Apple")->Check(Json(R"({"size":1})"), R"({"size":20})").size(), 1U);
+    EXPECT_TRUE(schemas.warnings().empty());
   }
-  EXPECT_THAT(SpecSchemas::Create(kDocument, Apples("OddSpec", true)).value().warnings(),
-              ElementsAre(HasSubstr("x-kubernetes-validations")));
-  EXPECT_THAT(Why(SpecSchemas::Create(kDocument, Apples("OddSpec", true, true)).status()),
+  EXPECT_THAT(Why(SpecSchemas::Create(kDocument, Apples("RedSpec", true, false)).status()),
+              HasSubstr("delete the line `schema_rules: false`"));
+  EXPECT_TRUE(SpecSchemas::Create(kDocument, Apples("", false, false)).ok());
+  EXPECT_THAT(Why(SpecSchemas::Create(kDocument, Apples("OddSpec", true)).status()),
               HasSubstr("OddSpec: the rule `self.odd()`"));
 }
 
@@ -75,21 +78,27 @@ TEST(SpecSchemasTest, AComparisonWithAnotherTypeIsAWarning) {
               ElementsAre(HasSubstr("TypoSpec: the rule `self != '0'` compares")));
 }
 
-TEST(SpecSchemasTest, AMissingSchemaIsToldOrFatal) {
-  const auto schemas = SpecSchemas::Create(kDocument, Apples("PearSpec", false));
-  ASSERT_TRUE(schemas.ok()) << schemas.status();
-  EXPECT_THAT(schemas->missing(), ElementsAre("PearSpec"));
-  EXPECT_THAT(Why(SpecSchemas::Create(kDocument, Apples("PearSpec", true)).status()),
+TEST(SpecSchemasTest, OnlyTheOptionalSchemaOfAStockKindMayBeMissing) {
+  EXPECT_THAT(Why(SpecSchemas::Create(kDocument, Apples("PearSpec", false)).status()),
               HasSubstr("kind Apple requires the schema PearSpec"));
+  EXPECT_THAT(Why(SpecSchemas::WithoutDocument(Apples("ChannelSpec", false)).status()),
+              HasSubstr("set server.openapi_schema_path"));
+  EXPECT_TRUE(SpecSchemas::WithoutDocument(Apples("", false))->missing().empty());
+  EntityDescriptor channel = *Registry::Stock().FindKind("Channel");
+  const auto create = [&] { return SpecSchemas::Create(kDocument, *Registry::Create({channel})); };
+  EXPECT_THAT(create().value().missing(), ElementsAre("ChannelSpec"));
+  channel.spec_schema_name = "ChanelSpec";
+  EXPECT_FALSE(create().ok());
 }
 
-TEST(SpecSchemasTest, WithoutADocumentNoneMayBeRequired) {
-  const auto schemas = SpecSchemas::WithoutDocument(Apples("AppleSpec", false));
-  ASSERT_TRUE(schemas.ok()) << schemas.status();
-  EXPECT_THAT(schemas->missing(), ElementsAre("AppleSpec"));
-  EXPECT_TRUE(SpecSchemas::WithoutDocument(Apples("", false))->missing().empty());
-  EXPECT_THAT(Why(SpecSchemas::WithoutDocument(Apples("AppleSpec", true)).status()),
-              HasSubstr("kind Apple requires the schema AppleSpec"));
+TEST(SpecSchemasTest, EachFaultHasALineOfItsOwn) {
+  std::vector<EntityDescriptor> kinds = Registry::Stock().entities();
+  kinds[1].spec_schema_name = "OddSpec";
+  kinds[1].schema_rules = false;
+  kinds[2].spec_schema_name = "BrokenSpec";
+  EXPECT_THAT(Why(SpecSchemas::Create(kDocument, *Registry::Create(kinds)).status()),
+              testing::MatchesRegex("kind Cluster requires [^\n]*\nkind NodePool cannot [^\n]*\n"
+                                    "kind NodePool has rules [^\n]*\n[^\n]*BrokenSpec[^\n]*"));
 }
 
 TEST(SpecSchemasTest, ASchemaThatCannotBeRunIsRefused) {

@@ -66,6 +66,19 @@ TEST(UnchangedValuesTest, OnlyAMapListHasUnchangedItemsWhenItChanges) {
   EXPECT_EQ(Refused(map, twice, R"({"l":[{"k":1,"n":2},{"k":1,"n":1}]})"), "spec.l.1 ");
 }
 
+TEST(UnchangedValuesTest, TheOrderOfAMapListIsNoChange) {
+  const std::string list = R"("maxItems":1,"items":{"properties":{"k":{},"n":{}}}}}})";
+  const std::string map = R"({"properties":{"l":{"x-kubernetes-list-type":"map",
+      "x-kubernetes-list-map-keys":["k"],)" +
+                          list;
+  const std::string stored = R"({"l":[{"k":1},{"k":2}]})";
+  const std::string reordered = R"({"l":[{"k":2},{"k":1}]})";
+  EXPECT_EQ(Refused(map, stored, reordered), "");
+  EXPECT_EQ(Refused(map, stored, R"({"l":[{"k":2},{"k":1,"n":1}]})"), "spec.l ");
+  EXPECT_EQ(Refused(map, stored, R"({"l":[{"k":2},{"k":2}]})"), "spec.l ");
+  EXPECT_EQ(Refused(R"({"properties":{"l":{)" + list, stored, reordered), "spec.l ");
+}
+
 TEST(UnchangedValuesTest, ARuleWithOldSelfAlwaysRuns) {
   const std::string schema = R"({"properties":{"o":{"properties":{"a":
       {"x-kubernetes-validations":[{"rule":"self > oldSelf"}]}}}}})";

@@ -56,7 +56,7 @@ TEST_F(KindChangeTest, ADeletionAndACreateConflictInEitherOrder) {
 TEST_F(KindChangeTest, SpecsOfAKindWithRulesAreValidatedOnWorkers) {
   api::Workers validators(1, 1);
   const api::TenantOptions tenants;
-  api::Call call{nullptr, {}};
+  api::Call call{dispatch_test::MakeRequest("POST", kDatabases), {}};
   call.kinds = std::make_shared<api::Kinds>(
       Must(catalog_.WithChange(*store_->main().Last(), "Database", &database_)));
   std::vector<std::string> slow;

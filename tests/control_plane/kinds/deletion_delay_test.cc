@@ -10,7 +10,7 @@ namespace {
 class DeletionDelayTest : public Plane {
  protected:
   void Define(const std::string& delay) {
-    ASSERT_LT(Send(a(), "PUT", kKind,
+    ASSERT_LT(Send(a(), "PUT", kConfirmedKind,
                    Database(R"(,"required_adapters":["one"],"deletion_delay":")" + delay + "\""))
                   .status,
               300);
@@ -31,7 +31,7 @@ TEST_P(DeletionDelayTest, ADeletionWaitsAndCanBeTakenBack) {
   Start();
   Define("60m");
   EXPECT_EQ(a().Get(kKind).At("/deletion_delay"), "1h");
-  EXPECT_EQ(Send(a(), "PUT", kKind, Database(R"(,"deletion_delay":"soon")")).status, 400);
+  EXPECT_EQ(Send(a(), "PUT", kConfirmedKind, Database(R"(,"deletion_delay":"soon")")).status, 400);
   const std::string href = Create(a(), "main", "{}", As(kCarol)).At("/href");
   Report(a(), href, "one");
   const HttpHeaders editor =
@@ -70,7 +70,7 @@ TEST_P(DeletionDelayTest, ADeletionWaitsAndCanBeTakenBack) {
 
 TEST_P(DeletionDelayTest, ADeletionRightAfterTheFirstDelayKeepsItsSchedule) {
   Start();
-  Send(a(), "PUT", kKind, Database(R"(,"required_adapters":["one"])"));
+  Send(a(), "PUT", kConfirmedKind, Database(R"(,"required_adapters":["one"])"));
   const std::string href = Create(a(), "main", "{}", As(kCarol)).At("/href");
   Define("1s");
   Send(a(), "DELETE", href);
@@ -80,7 +80,7 @@ TEST_P(DeletionDelayTest, ADeletionRightAfterTheFirstDelayKeepsItsSchedule) {
 
 TEST_P(DeletionDelayTest, AnUndoCancelsARepeatedDeletion) {
   Start();
-  Send(a(), "PUT", kKind, Database(R"(,"deletion_delay":"1s")"));
+  Send(a(), "PUT", kConfirmedKind, Database(R"(,"deletion_delay":"1s")"));
   Send(a(), "PUT", "/api/v1/kinds/Table",
        R"({"kind":"Table","plural":"tables",
        "parent_kind":"Database","on_parent_delete":"cascade"})");
@@ -134,7 +134,7 @@ TEST_P(DeletionDelayTest, AnUndoTakesBackADeletionThatFollowedARestore) {
 
 TEST_P(DeletionDelayTest, NowIsIgnoredIfNoKindHasADelay) {
   Start();
-  ASSERT_LT(Send(a(), "PUT", kKind, Database("")).status, 300);
+  ASSERT_LT(Send(a(), "PUT", kConfirmedKind, Database("")).status, 300);
   const HttpHeaders editor =
       Bearer(a().Post("/api/v1/service-tokens", R"({"name":"ci","role":"editor"})").At("/token"));
   for (const char* query : {"?now=true", "?now=1"}) {

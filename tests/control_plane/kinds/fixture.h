@@ -9,6 +9,7 @@
 namespace plane::kind_cases {
 
 inline constexpr char kKind[] = "/api/v1/kinds/Database";
+inline constexpr char kConfirmedKind[] = "/api/v1/kinds/Database?confirm=All";
 inline constexpr char kDatabases[] = "/api/hyperfleet/v1/databases";
 
 // Returns the definition of Database with further members, each of which starts with a comma.

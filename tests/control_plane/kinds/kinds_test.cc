@@ -26,7 +26,7 @@ class KindsTest : public Plane {
   }
 
   Answer Put(const std::string& more = "", const std::string& query = "") {
-    return Send(a(), "PUT", kKind + query, Database(more));
+    return Send(a(), "PUT", kConfirmedKind + query, Database(more));
   }
   static Answer Resize(const Replica& replica, const std::string& href, int size) {
     return Send(replica, "PATCH", href, absl::StrFormat(R"({"spec":{"size":%d}})", size));
@@ -153,7 +153,7 @@ TEST_P(KindsTest, ATighterSchemaLeavesUnchangedSpecsAlone) {
   keyed.emplace_back("Idempotency-Key", "once");
   const std::string href = Create(a(), "large", R"({"size":9})", keyed).At("/href");
   Create(a(), "small", R"({"size":1})");
-  const Answer preview = Put(MaxSize(5), "?dryRun=All");
+  const Answer preview = Put(MaxSize(5), "&dryRun=All");
   EXPECT_EQ(preview.At("/refused/total") + preview.At("/refused/items/0/name"), "1large");
   EXPECT_EQ(Put(MaxSize(5)).At("/result"), "changed");
   EXPECT_EQ(Create(a(), "large", R"({"size":9})", keyed).At("/href"), href);
@@ -229,6 +229,86 @@ TEST_P(KindsTest, AKindWithoutAdaptersFinishesItsDeletions) {
   EXPECT_TRUE(Eventually([&] { return a().Get(href).status == 404; }));
 }
 
+TEST_P(KindsTest, ALossIsRefusedUntilItIsConfirmed) {
+  const auto put = [this](const std::string& more, const std::string& query = "") {
+    return Send(a(), "PUT", kKind + query, Database(more));
+  };
+  ASSERT_EQ(put(R"(,"required_adapters":["one"],"deletion_delay":"1h")").status, 201);
+  const std::string href = Create(a(), "main").At("/href");
+  Create(a(), "other");
+  ASSERT_EQ(Send(a(), "DELETE", href + "?now=true").status, 202);
+  EXPECT_THAT(
+      put(MaxSize(5)).Said(),
+      testing::AllOf(testing::StartsWith("409 Halo finishes the deletion of 1 resource"),
+                     HasSubstr("--yes (confirm=adapters-dropped,delay-shortened,removed)")));
+  EXPECT_EQ(put(MaxSize(5), "?confirm=adapters-dropped,delay-shortened").status, 409);
+  EXPECT_EQ(put(MaxSize(5), "?dryRun=All").At("/effects/0/needsConfirmation"), "true");
+  EXPECT_EQ(a().Get(kKind).At("/deletion_delay"), "1h");
+  EXPECT_EQ(a().Get(href).status, 200);
+  EXPECT_EQ(put(MaxSize(5), "?confirm=adapters-dropped,delay-shortened,removed").status, 200);
+  EXPECT_TRUE(Eventually([&] { return a().Get(href).status == 404; }));
+}
+
+TEST_P(KindsTest, EachLossNeedsItsConfirmationAndNothingElseDoes) {
+  struct Case {
+    std::string before;
+    std::string after;
+    std::string type;
+  };
+  const std::string child = R"(,"parent_kind":"Channel")";
+  const std::string cascade = child + R"(,"on_parent_delete":"cascade")";
+  const auto schema = [](const std::string& size) {
+    return R"(,"schema":{"properties":{"size":{)" + size + "}}}";
+  };
+  const std::string rule = R"("x-kubernetes-validations":[{"rule":"self >= oldSelf"}])";
+  const auto expect = [this](const Case& one) {
+    ASSERT_LT(Put(one.before).status, 300) << one.before;
+    const Answer answer = Send(a(), "PUT", kKind, Database(one.after));
+    EXPECT_THAT(answer.Said(), HasSubstr(one.type.empty() ? "200" : "confirm=" + one.type + ")"))
+        << one.before << " to " << one.after;
+  };
+  expect({child, cascade, "cascade"});
+  expect({cascade, child, ""});
+  Send(a(), "DELETE", kKind);
+  for (const Case& one : std::vector<Case>{
+           {R"(,"required_adapters":["one"])", "", "adapters-dropped"},
+           {"", R"(,"required_adapters":["one"],"deletion_delay":"1h")", ""},
+           {R"(,"deletion_delay":"1h")", R"(,"deletion_delay":"1m")", "delay-shortened"},
+           {R"(,"verified_reports":true)", "", "verification-dropped"},
+           {MaxSize(5), "", "schema-dropped"},
+           {MaxSize(5), MaxSize(5) + R"(,"schema_rules":false)", "rules-dropped"},
+           {schema(rule), schema(""), "rules-dropped"},
+           {schema(rule), schema(rule + R"(,"maximum":5)"), ""},
+           {R"(,"schema":{"x-halo-crd-group":"a"})", R"(,"schema":{"x-halo-crd-group":"b"})",
+            "other-crd-group"},
+           {schema(R"("default":14)"), schema(R"("default":15)"), ""}}) {
+    expect(one);
+  }
+  ASSERT_EQ(Create(a(), "main").At("/spec/size"), "15");
+  expect({schema(R"("default":15)"), schema(R"("default":17)"), "default-changed"});
+  expect({schema(R"("default":15)"), schema(""), "default-removed"});
+}
+
+TEST_P(KindsOnReplicasTest, MergePatchesOfSeveralReplicasLoseNoField) {
+  Put(R"(,"schema":{"required":["size"],"properties":{"size":{"maximum":5},
+      "backups":{"default":false}}})");
+  const std::string href = Create(a(), "main", R"({"size":1,"backups":true})").At("/href");
+  HttpHeaders headers = support::HaloServer::Admin();
+  headers.emplace_back("Content-Type", "application/merge-patch+json");
+  const auto merge = [&](const Replica& replica, const std::string& body) {
+    return replica.Call({"PATCH", href, body, headers});
+  };
+  // The second replica has not seen the resource yet, and later lacks each newest version.
+  EXPECT_EQ(merge(b(), R"({"spec":{"size":2}})").At("/spec"), R"({"backups":true,"size":2})");
+  for (const std::string key : {"a", "b", "c"}) {
+    merge(a(), R"({"labels":{")" + key + R"(1":""}})");
+    merge(b(), R"({"labels":{")" + key + R"(2":""}})");
+  }
+  EXPECT_EQ(a().Get(href).At("/labels"), R"({"a1":"","a2":"","b1":"","b2":"","c1":"","c2":""})");
+  EXPECT_THAT(merge(b(), R"({"spec":{"size":9}})").body, HasSubstr("spec.size must be at most 5"));
+  EXPECT_EQ(merge(b(), R"({"spec":{"backups":null}})").At("/spec/backups"), "false");
+}
+
 TEST_P(KindsTest, ANullKeywordIsLeftOutOfTheDefinition) {
   ASSERT_EQ(Put(R"(,"schema":{"type":"object","anyOf":null})").status, 201);
   EXPECT_EQ(a().Get(kKind).At("/schema"), R"({"type":"object"})");
@@ -255,7 +335,7 @@ TEST_P(KindsTest, AFaultyDefinitionChangesNothing) {
   }
   EXPECT_EQ(Send(a(), "PUT", kBackupKind, Database()).status, 400);
   EXPECT_EQ(a().Get(kKind).status, 404);
-  EXPECT_EQ(Put(kUnknown, "?skipUnsupported=true").Count("/skippedRules"), 1);
+  EXPECT_EQ(Put(kUnknown, "&skipUnsupported=true").Count("/skippedRules"), 1);
   EXPECT_EQ(Create(a(), "main").status, 201);
 }
 

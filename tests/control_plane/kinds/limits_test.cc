@@ -30,7 +30,7 @@ class KindLimitsTest : public Plane {
   }
 
   Answer PutSchema(const std::string& schema) {
-    return Send(a(), "PUT", kKind, Database(R"(,"schema":)" + schema));
+    return Send(a(), "PUT", kConfirmedKind, Database(R"(,"schema":)" + schema));
   }
 
   // Returns a JSON array whose items have their index between `before` and `after`.

@@ -50,7 +50,7 @@ class LostDeletionTest : public RestorePlane {
   }
   void RequireAdapter(const std::string& delay) {
     const std::string more = R"(,"required_adapters":["one"],"deletion_delay":")" + delay + "\"";
-    ASSERT_EQ(Send("PUT", kind_cases::kKind, kind_cases::Database(more)).status, 200);
+    ASSERT_EQ(Send("PUT", kind_cases::kConfirmedKind, kind_cases::Database(more)).status, 200);
   }
   void DeleteNow(const std::string& href) {
     EXPECT_EQ(Send("DELETE", href + "?now=true").status, 202);
@@ -165,7 +165,7 @@ TEST_P(LostDeletionTest, ALostRequestIsListedBesideALostPatch) {
 }
 
 TEST_P(LostDeletionTest, ALostRestoreEndsTheFinalizingOfAnOwnerAndItsChild) {
-  Send("PUT", kind_cases::kKind, kind_cases::Database(R"(,"required_adapters":["one"])"));
+  Send("PUT", kind_cases::kConfirmedKind, kind_cases::Database(R"(,"required_adapters":["one"])"));
   Send("PUT", "/api/v1/kinds/Table",
        R"({"kind":"Table","plural":"tables","parent_kind":"Database",
        "on_parent_delete":"cascade","required_adapters":["one"]})");
@@ -184,7 +184,7 @@ TEST_P(LostDeletionTest, ALostRestoreEndsTheFinalizingOfAnOwnerAndItsChild) {
 }
 
 TEST_P(LostDeletionTest, ARestoreByHandGetsAGenerationAboveThatOfTheLostOne) {
-  Send("PUT", kind_cases::kKind, kind_cases::Database(R"(,"required_adapters":["one"])"));
+  Send("PUT", kind_cases::kConfirmedKind, kind_cases::Database(R"(,"required_adapters":["one"])"));
   const std::string href = kind_cases::Create(a(), "main").At("/href");
   Send("DELETE", href);
   const std::size_t backup = Save();

@@ -10,7 +10,7 @@ class LostKindTest : public RestorePlane {
  protected:
   void Define(int maximum) {
     const Answer answer =
-        Send("PUT", kind_cases::kKind, kind_cases::Database(kind_cases::MaxSize(maximum)));
+        Send("PUT", kind_cases::kConfirmedKind, kind_cases::Database(kind_cases::MaxSize(maximum)));
     EXPECT_EQ(answer.status / 100, 2) << answer.body;
   }
   void Delete() { EXPECT_EQ(Send("DELETE", kind_cases::kKind).status, 200); }
@@ -67,12 +67,32 @@ TEST_P(LostKindTest, ASpecFromBeforeATighteningComesBackIfTheStoredSchemaAllowsI
   EXPECT_TRUE(IsActive(large));
 }
 
+TEST_P(LostKindTest, TheTagOfALostVersionDoesNotMatchTheOneInItsPlace) {
+  Define(5);
+  const std::string database = AddDatabase(1);
+  const auto resize = [&](int size, const std::string& tag) {
+    HttpHeaders headers = support::HaloServer::Admin();
+    headers.emplace_back("If-Match", tag);
+    return a().Call({"PATCH", database, absl::StrFormat(R"({"spec":{"size":%d}})", size), headers});
+  };
+  const std::string kept = a().Get(database).Header("etag");
+  const std::size_t backup = Save();
+  const std::string lost = resize(2, kept).Header("etag");
+  Restore(backup);
+  const std::string newer = resize(3, kept).Header("etag");
+  const std::string position = lost.substr(0, lost.find('-') + 1);
+  ASSERT_THAT(newer, testing::StartsWith(position));
+  EXPECT_EQ(resize(4, lost).status, 412);
+  EXPECT_EQ(resize(4, position + "0\"").status, 412);
+  EXPECT_EQ(resize(4, a().Get(database + "/history").At("/items/0/etag")).status, 200);
+}
+
 TEST_P(LostKindTest, ALostDeletionOfAResourceWaitsForALostAdapter) {
   Define(5);
   const std::string database = AddDatabase(1);
   const std::size_t backup = Save();
   const std::string with_adapter = kind_cases::Database(R"(,"required_adapters":["dns"])");
-  ASSERT_EQ(Send("PUT", kind_cases::kKind, with_adapter).status, 200);
+  ASSERT_EQ(Send("PUT", kind_cases::kConfirmedKind, with_adapter).status, 200);
   ASSERT_EQ(Send("DELETE", database).status, 202);
   Restore(backup);
   EXPECT_EQ(ApplyAll().At("/remaining"), "0");

@@ -73,7 +73,8 @@ TEST_P(ResourceCommandTest, HistoryAndAsOfShowEarlierStates) {
   const std::string first = Json("history channel stable").At("/items/1/tx");
   EXPECT_EQ(Sh("halo delete channel stable"), "0 channel/stable deleted\n");
   EXPECT_THAT(Sh("halo history channel stable"), ContainsRegex("remove +alice@example.com"));
-  EXPECT_EQ(Sh("halo get channel stable -o json --as-of " + first + " | halo apply -f -"),
+  EXPECT_EQ(Sh("halo get channel stable -o yaml --as-of " + first +
+               " | sed /^generation/d | halo apply -f -"),
             "0 channel/stable created\n");
   EXPECT_EQ(Json("get channel stable").At("/spec/size"), "1");
 }

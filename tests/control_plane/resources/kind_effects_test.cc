@@ -24,7 +24,7 @@ class KindEffectsTest : public ResourceCommandTest {
   // Makes the change, and returns what was said before its result. The dry run must say the same.
   std::string Warnings(const std::string& more) {
     const std::string rehearsed = Define(more, "--dry-run >/dev/null");
-    const std::string said = Define(more, "2>&1");
+    const std::string said = Define(more, "--yes 2>&1");
     EXPECT_THAT(said, AllOf(StartsWith(rehearsed), testing::EndsWith("kind/Database changed\n")));
     return api::Substitute(rehearsed.substr(2), {{"warning: Database: ", ""}});
   }
@@ -76,6 +76,18 @@ TEST_P(KindEffectsTest, ARemovedAdapterIsNamedWithWhatGoesAtOnce) {
   EXPECT_EQ(Names("databases"), "c ");
 }
 
+TEST_P(KindEffectsTest, ALossStopsTheCommandBeforeItsFirstWrite) {
+  Define("required_adapters: [sql], deletion_delay: 1h");
+  Write("kinds.yaml", "--- {kind: Host, plural: hosts}\n--- {kind: Database, plural: databases}");
+  EXPECT_THAT(Sh("halo kinds apply -f kinds.yaml"),
+              AllOf(StartsWith("2 "), HasSubstr("Database: adapters-dropped,delay-shortened"),
+                    HasSubstr("give --yes")));
+  EXPECT_EQ(a().Get("/api/v1/kinds/Host").status, 404);
+  EXPECT_THAT(Sh("halo kinds apply -f kinds.yaml --dry-run"), StartsWith("0 "));
+  EXPECT_THAT(Sh("halo kinds apply -f kinds.yaml --yes"),
+              StartsWith("0 kind/Host created\nkind/Database changed\n"));
+}
+
 TEST_P(KindEffectsTest, OtherAdaptersAreNamedWithWhatIsReconciled) {
   Define("required_adapters: [sql]");
   Apply(Doc("Database", "a") + Doc("Database", "b") + Doc("Database", "c"));
@@ -121,12 +133,12 @@ TEST_P(KindEffectsTest, ACrdOfAnotherGroupIsNamed) {
   Apply(Doc("Database", "a", "spec: {size: 1}"));
   // A kind without a group stays as it is for as long as its CRD does.
   EXPECT_EQ(DefineCrd("sql.example.com", "size"), "0 kind/Database unchanged\n");
-  EXPECT_THAT(DefineCrd("sql.example.com", "bytes"),
+  EXPECT_THAT(DefineCrd("sql.example.com", "bytes", "--yes"),
               AllOf(HasSubstr("records no group"),
                     HasSubstr("no longer describes spec.size, which stays in 1 resource")));
   EXPECT_EQ(DefineCrd("sql.example.com", "bytes"), "0 kind/Database unchanged\n");
   EXPECT_EQ(DefineCrd("sql.example.com", "disks"), "0 kind/Database changed\n");
-  for (const char* options : {"--dry-run", ""}) {
+  for (const char* options : {"--dry-run", "--yes"}) {
     EXPECT_THAT(DefineCrd("graph.example.com", "disks", options),
                 AllOf(StartsWith("0 warning: Database: this CRD is of the group graph.example.com, "
                                  "but the kind comes from the group sql.example.com"),
@@ -159,7 +171,8 @@ TEST_P(KindEffectsTest, TheOtherKeysAreNamedWithTheirResources) {
   Write("kinds.yaml", R"(
 --- {kind: Database, plural: databases, references: [{ref_type: host, target_kind: Host, min: 1}]}
 --- {kind: Host, plural: hosts})");
-  EXPECT_THAT(Sh("halo kinds apply -f kinds.yaml"), HasSubstr("host is missing from 3 resources"));
+  EXPECT_THAT(Sh("halo kinds apply -f kinds.yaml -y"),
+              HasSubstr("host is missing from 3 resources"));
 }
 
 TEST_P(KindEffectsTest, ACascadeIsNamedWithItsChildren) {

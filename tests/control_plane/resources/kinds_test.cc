@@ -93,9 +93,9 @@ TEST_P(KindCommandTest, AMistakeInAnyDocumentChangesNothing) {
 
 TEST_P(KindCommandTest, ACrdReplacesOnlyTheSchemaAndNamesWhatNoLongerFits) {
   Define("{kind: Database, plural: databases, name_min_len: 2}", "--adapter one,two");
-  EXPECT_EQ(
-      Define("{kind: Database, plural: databases, name_min_len: 2, references: []}", "--dry-run"),
-      "0 kind/Database changed (dry run)\n- required_adapters: [\"one\",\"two\"]\n");
+  EXPECT_EQ(Define("{kind: Database, plural: databases, name_min_len: 2, references: []}",
+                   "--dry-run 2>/dev/null"),
+            "0 kind/Database changed (dry run)\n- required_adapters: [\"one\",\"two\"]\n");
   Apply(Doc("Database", "orders", "spec: {size: 20}"));
   EXPECT_THAT(Define(kDatabaseCrd, "--dry-run 2>/dev/null"), HasSubstr("refuses: 1\n  orders ("));
   EXPECT_THAT(Define(kDatabaseCrd),
@@ -134,6 +134,32 @@ TEST_P(KindCommandTest, AFileWithoutTheDefaultsIsUnchangedAlsoForAViewer) {
   EXPECT_THAT(Apply(Doc("Database", "orders", "spec: {size: 11}")),
               testing::EndsWith("DatabaseSpec: spec.size must be at most 10\n"));
   EXPECT_THAT(Sh("halo diff -f in.yaml"), AllOf(HasSubstr("spec.size"), Not(HasSubstr("engine"))));
+}
+
+TEST_P(KindCommandTest, AFieldThatTheSchemaDoesNotListIsRefusedByTheCommandOnly) {
+  Define(kDatabaseCrd);
+  const std::string typo = Doc("Database", "orders", "spec: {size: 5, bakups: true}");
+  EXPECT_THAT(Apply(Doc("Database", "first", "spec: {size: 5}") + typo),
+              AllOf(StartsWith("1 error: in.yaml:2"), HasSubstr("does not list spec.bakups;")));
+  EXPECT_THAT(Sh("halo diff -f in.yaml"), StartsWith("2 "));
+  EXPECT_EQ(Names("databases"), "");
+  constexpr char kBody[] = R"({"kind":"Database","name":"other","spec":{"bakups":true}})";
+  EXPECT_EQ(a().Post(std::string(kApi) + "databases", kBody).status, 201);
+  Define(
+      "{kind: Database, plural: databases, schema: {properties: {size: {}}, "
+      "additionalProperties: true}}",
+      "--yes");
+  EXPECT_EQ(Apply(typo), "0 database/orders created\n");
+}
+
+TEST_P(KindCommandTest, WithoutTenantsTheKindSaysWhetherReportsAreVerified) {
+  constexpr char kReport[] = R"({"adapter":"one","observed_generation":9})";
+  Define("{kind: Database, plural: databases}");
+  Apply(Doc("Database", "main"));
+  const std::string reports = Json("get database main").At("/href") + "/statuses";
+  EXPECT_EQ(a().Post(reports, kReport, {}).status, 204);
+  Define("{kind: Database, plural: databases, verified_reports: true}");
+  EXPECT_EQ(a().Post(reports, kReport, {}).status, 403);
 }
 
 TEST_P(KindCommandTest, PublishedCrdsApplyAndTakeTheirExamples) {

@@ -34,7 +34,7 @@ class PipelineCommandTest : public ResourceCommandTest {
                             "}\n- {kind: Login, plural: logins, parent_kind: Database, "
                             "on_parent_delete: cascade, " +
                             of_login + "}");
-    ASSERT_THAT(Sh("halo kinds apply -f kinds.yaml"), StartsWith("0 "));
+    ASSERT_THAT(Sh("halo kinds apply -f kinds.yaml --yes"), StartsWith("0 "));
   }
   std::string Prune(const std::string& documents, const std::string& options = "") {
     Write("in.yaml", documents);
@@ -277,15 +277,16 @@ TEST_P(PipelineCommandTest, AnotherProgramWithTheSameRoutesGetsNoDryRun) {
   EXPECT_EQ(writes, 0);
 }
 
-TEST_P(PipelineCommandTest, AStaleExportNamesTheChangeThatItOverwrites) {
+TEST_P(PipelineCommandTest, AStaleExportIsRefusedWithTheChangeThatItWouldOverwrite) {
   Apply(Doc("Channel", "a", "spec: {size: 3}, labels: {env: test}"));
   const std::string edit = "halo get channel a -o yaml | sed 's/env:/stage:/' > mine.yaml";
   Sh(edit);
   Apply(Doc("Channel", "a", "spec: {size: 5}, labels: {env: test}"));
   const std::string change = "generation 1\n  alice@example.com at .*: spec.size: 3 -> 5\n";
-  EXPECT_THAT(Sh("halo apply -f mine.yaml --if-unchanged"), ContainsRegex("^1 error.*" + change));
-  EXPECT_THAT(Sh("halo apply -f mine.yaml"), ContainsRegex("^0 .*configured\nwarning.*" + change));
-  EXPECT_THAT(Sh("halo apply -f in.yaml --if-unchanged"), HasSubstr("has no generation"));
+  EXPECT_THAT(Sh("halo apply -f mine.yaml"),
+              ContainsRegex("^1 error.*" + change + ".*delete `generation`"));
+  EXPECT_EQ(Json("get channel a").At("/spec/size"), "5");
+  EXPECT_EQ(Sh("sed /^generation/d mine.yaml | halo apply -f -"), "0 channel/a configured\n");
 
   Sh("halo apply -f in.yaml; " + edit);
   const std::string path = kApi + ("channels/" + IdOf("channel a"));
@@ -294,9 +295,20 @@ TEST_P(PipelineCommandTest, AStaleExportNamesTheChangeThatItOverwrites) {
       a().Call({"PATCH", path, R"({"spec":{"size":7}})"});
     }
   });
-  EXPECT_THAT(Sh("halo apply -f mine.yaml --if-unchanged --server " + relay.url()),
+  EXPECT_THAT(Sh("halo apply -f mine.yaml --server " + relay.url()),
               ContainsRegex("^1 error.*5 -> 7"));
-  EXPECT_EQ(Sh(edit + "; halo apply -f mine.yaml --if-unchanged"), "0 channel/a configured\n");
+  EXPECT_EQ(Sh(edit + "; halo apply -f mine.yaml"), "0 channel/a configured\n");
+}
+
+TEST_P(PipelineCommandTest, AnExportCreatesOnlyWhatThisServerHasNotDeleted) {
+  Apply(Doc("Channel", "a"));
+  Sh("halo get channel a -o yaml > mine.yaml; halo delete channel a");
+  EXPECT_THAT(Sh("halo apply -f mine.yaml"), ContainsRegex("^1 error.*no longer exists"));
+  const std::string copy = "sed 's/^id:.*/id: 00000000-0000-7000-8000-000000000001/' mine.yaml";
+  EXPECT_EQ(Sh(copy + " | halo apply -f -"), "0 channel/a created\n");
+  EXPECT_EQ(Sh(copy + " | halo apply -f -"), "0 channel/a unchanged\n");
+  Apply(Doc("Channel", "a", "spec: {size: 1}"));
+  EXPECT_THAT(Sh("halo apply -f mine.yaml"), ContainsRegex("^1 error.*another resource"));
 }
 
 TEST_P(PipelineCommandTest, TextMasksSecrets) {

@@ -2,6 +2,8 @@
 
 #include <atomic>
 
+#include <re2/re2.h>
+
 #include "api/common/quoting.h"
 #include "tests/control_plane/resources/fixture.h"
 #include "tests/control_plane/resources/relay.h"
@@ -81,8 +83,7 @@ TEST_P(ResourceCommandTest, AWatchShowsEachChangeWithOrWithoutTheServersFilter) 
   Apply(Doc("Cluster", "one", prod) + Doc("Cluster", "other"));
   const Relay relay(url, [](Relay::Exchange& exchange) {
     if (IsWatch(exchange)) {
-      exchange.request =
-          api::Substitute(exchange.request, {{"&kind=", "&a="}, {"&search=", "&b="}});
+      RE2::GlobalReplace(&exchange.request, "&(kind|search)=[^& ]*", "");
     }
   });
   const auto table = Spawn("exec halo get clusters -l env=prod -w");

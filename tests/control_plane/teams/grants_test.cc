@@ -34,7 +34,6 @@ entities:
   - kind: Database
     plural: databases
     required_adapters: [provisioner]
-    verified_reports: true
     references: [{ref_type: source, target_kind: Database}]
   - {kind: Backup, plural: backups, parent_kind: Database, on_parent_delete: cascade}
 )";
@@ -213,7 +212,7 @@ TEST_P(GrantsTest, OnlyItsAdapterTheSystemOrAnAdminGivesAVerifiedReport) {
   }
   EXPECT_EQ(Report(team, web_, "provisioner"), 404);
   EXPECT_EQ(a().Get(pay_ + "/statuses").At("/total"), "0");
-  EXPECT_EQ(Report(team, BackUp(team, pay_).At("/href"), "any"), 201);
+  EXPECT_EQ(Report(team, BackUp(team, pay_).At("/href"), "any"), 403);
   for (const HttpHeaders& caller : {Token("adapter", R"(,"adapter":"provisioner")"),
                                     Claiming(R"("hf_system":"true")"), admin_}) {
     EXPECT_EQ(Report(caller, pay_, "provisioner"), 201);

@@ -4,6 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/quoting.h"
 #include "engine/base/bytes.h"
 #include "engine/base/text.h"
 #include "engine/compactor.h"
@@ -38,7 +39,7 @@ constexpr char kUndoSchema[] = R"(
 openapi: 3.0.3
 info: {title: Specs, version: '1'}
 paths: {}
-components: {schemas: {Channel: {type: object, properties: {size: {type: integer, maximum: 5}}}}}
+components: {schemas: {Channel: {type: object, properties: {size: {BOUND}}}}}
 )";
 
 Answer Succeeded(Answer answer) {
@@ -78,7 +79,9 @@ std::string RefersTo(const std::string& type, const std::vector<Answer>& targets
 
 void UndoTest::Serve(bool has_schema) {
   const std::string schema =
-      has_schema ? "\n  openapi_schema_path: " + Write("specs.yaml", kUndoSchema) : "";
+      "\n  openapi_schema_path: " +
+      Write("specs.yaml",
+            api::Substitute(kUndoSchema, {{"BOUND", has_schema ? "maximum: 5" : ""}}));
   flags = {{"config", Write("halo.conf", "server:" + schema + kUndoConfig)}};
   users = {plane::kAlice, plane::kCarol, kScript};
   portal.clear();

@@ -66,7 +66,7 @@ TEST_P(UndoTest, ADryRunAnswersAsTheRealOneAndWritesNothing) {
       const Answer answer = Send(method, path + query, body, keyed);
       EXPECT_EQ(answer.status, status) << path << answer.body;
       EXPECT_EQ(answer.Header("x-halo-dry-run"), "true");
-      EXPECT_EQ(answer.Header("etag") + answer.Header("x-halo-ignored-parameters"), "");
+      EXPECT_EQ(answer.Header("etag"), "");
     }
   }
   for (const char* query : {"?dryRun", "?dryRun=", "?dryRun=no", "?dryRun=All&dryRun=false"}) {

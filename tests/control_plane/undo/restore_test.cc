@@ -115,6 +115,22 @@ TEST_P(UndoStoreTest, ARestoreBringsBackWhatTheSameDeleteTook) {
   ExpectStoreVerifies();
 }
 
+TEST_P(UndoTest, ARemovedResourceHasTheTagsOfItsRemovalAndOfItsLastVersion) {
+  Serve();
+  const Answer channel = Make("Channel", "stable");
+  const std::string last = Patch(channel, R"("spec":{"size":1})").Header("etag");
+  const auto restore = [&](const std::string& tag) {
+    return Restore(channel, By(plane::kAlice, "one", {{"If-Match", tag}})).status;
+  };
+  Delete(channel);
+  EXPECT_EQ(restore(channel.Header("etag")), 412);
+  EXPECT_EQ(restore(last), 200);
+  for (const char* item : {"/items/0/etag", "/items/1/etag"}) {
+    Delete(channel);
+    EXPECT_EQ(restore(Show(channel, "/history").At(item)), 200);
+  }
+}
+
 TEST_P(UndoTest, ARestoreNamesItsObstaclesAndChangesNothing) {
   Serve();
   const Answer channel = Make("Channel", "stable");

@@ -113,6 +113,35 @@ TEST_P(UndoTest, AnUndoTakesChangesThatNeedEachOtherTogether) {
   EXPECT_EQ(Show(namesake).status, 404);
 }
 
+TEST_P(UndoTest, AReplacementStaysUnlessItsOriginalReturns) {
+  Serve();
+  const Answer target = Make("Channel", "target");
+  const Answer blocked = Make("Channel", "blocked", nullptr, RefersTo("channel", {target}));
+  const Answer forced = Make("Cluster", "forced");
+  const Answer excepted = Make("Channel", "excepted");
+  const Answer plain = Make("Channel", "plain");
+  const std::string since = NextTx();
+  std::vector<Answer> replacements;
+  for (const Answer& original : {blocked, forced, excepted, plain}) {
+    Delete(original, By(kScript));
+    replacements.push_back(
+        Make(original.At("/kind"), original.At("/name"), nullptr, "", By(kScript)));
+  }
+  const Answer child = Make("Version", "child", &replacements.front(), "", By(kScript));
+  Delete(target);
+  ASSERT_EQ(Send("POST", forced.At("/href") + "/force-delete", R"({"reason":"r"})").status, 204);
+  const Answer done = Undo(since, "", R"(,"except":[")" + excepted.At("/id") + "\"]");
+  EXPECT_EQ(Each(done, "/changes", "name") + Each(done, "/changes", "action"),
+            "plain plain delete restore ");
+  for (const Answer& original : {blocked, forced, excepted}) {
+    EXPECT_THAT(Each(done, "/conflicts", "why"),
+                HasSubstr("(" + original.At("/id") + "), which cannot return"));
+  }
+  for (const Answer& kept : {replacements[0], replacements[1], replacements[2], child}) {
+    EXPECT_EQ(Show(kept).At("/generation"), "1") << kept.At("/name");
+  }
+}
+
 TEST_P(UndoTest, AnUndoBringsBackWhatIsTooLargeForOneRestore) {
   Serve();
   const Answer channel = Make("Channel", "large");

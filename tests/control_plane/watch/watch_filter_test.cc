@@ -70,7 +70,6 @@ TEST_P(WatchFilterTest, RefusesWhatAListWouldAndOtherStreams) {
   EXPECT_THAT(said("kind=Cluster&kind=Channel"), HasSubstr("more than once"));
   const Events blank(a(), "streams=killswitch&kind=&search=");
   EXPECT_EQ(blank.head.status, 200);
-  EXPECT_EQ(blank.head.Header("X-Halo-Ignored-Parameters"), "");
 }
 
 TEST_P(WatchFilterTest, AResourceEntersAndLeavesByItsConditions) {

@@ -46,7 +46,7 @@ TEST(DeleteRuleTest, RepeatedItChangesNothing) {
   store.Pass(1000);
   const Judgement second = store.Delete(cluster, "somebody else");
   EXPECT_EQ(second.document, first.document);
-  EXPECT_EQ(second.unchanged_position, store.Find(cluster)->position());
+  EXPECT_EQ(second.unchanged_version.position, store.Find(cluster)->position());
   EXPECT_EQ(store.log().size(), written);
 }
 

@@ -185,7 +185,7 @@ TEST_F(ReferenceTest, IdenticalOnesChangeNothing) {
   const Judgement same = store_.Do(PatchReferences(source, To("link", "RefTarget", {b_, a_})));
   EXPECT_FALSE(same.refusal.has_value());
   EXPECT_EQ(store_.log().size(), written);
-  EXPECT_EQ(same.unchanged_position, store_.Find(source)->position());
+  EXPECT_EQ(same.unchanged_version.position, store_.Find(source)->position());
 }
 
 TEST_F(ReferenceTest, AReferencedTargetStays) {  // 79

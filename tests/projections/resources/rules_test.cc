@@ -176,7 +176,7 @@ TEST(PatchRuleTest, WhatIsAlreadySoChangesNothing) {
     const Judgement judgement = store.Do(again);
     EXPECT_FALSE(judgement.refusal.has_value());
     EXPECT_FALSE(judgement.proposal.audit.has_value());
-    EXPECT_EQ(judgement.unchanged_position, position);
+    EXPECT_EQ(judgement.unchanged_version.position, position);
     EXPECT_THAT(judgement.document, HasSubstr(R"("generation":2)"));
   }
   EXPECT_EQ(store.log().size(), written);
@@ -229,7 +229,7 @@ TEST(TargetTest, IsFoundByIdKindAndParent) {
 TEST(TargetTest, EveryMutationOfWhatIsNotThereIsRefusedBeforeItsVersion) {
   TestStore store;
   const Target target{"nowhere", "Cluster", {}};
-  const ExpectedVersions version{engine::Position{1}};
+  const ExpectedVersions version = {ResourceVersion{engine::Position{1}}};
   EXPECT_EQ(ReasonOf(store.Judge(PatchRequest{target, version, "{}", {}, "bob"})),
             RefusalReason::kNotFound);
   EXPECT_EQ(ReasonOf(store.Judge(DeleteRequest{target, version, "bob"})), RefusalReason::kNotFound);
@@ -240,7 +240,7 @@ TEST(TargetTest, EveryMutationOfWhatIsNotThereIsRefusedBeforeItsVersion) {
 TEST(TargetTest, AnotherVersionThanExpectedIsRefusedBeforeItsState) {
   TestStore store;
   const std::string id = store.Add("Cluster", "prod");
-  const engine::Position old = store.Find(id)->position();
+  const ResourceVersion old = ResourceVersion::Of(*store.Find(id));
   store.Delete(id);
   const Target target{id, {}, {}};
   EXPECT_EQ(ReasonOf(store.Judge(PatchRequest{target, {old}, "{}", {}, "bob"})),
@@ -249,7 +249,7 @@ TEST(TargetTest, AnotherVersionThanExpectedIsRefusedBeforeItsState) {
             RefusalReason::kVersionMismatch);
   EXPECT_EQ(ReasonOf(store.Judge(ForceDeleteRequest{target, {old}, "bob", "why"})),
             RefusalReason::kVersionMismatch);
-  const ExpectedVersions either{old, store.Find(id)->position()};
+  const ExpectedVersions either{old, ResourceVersion::Of(*store.Find(id))};
   EXPECT_FALSE(store.Judge(ForceDeleteRequest{target, either, "bob", "why"}).refusal.has_value());
 }
 

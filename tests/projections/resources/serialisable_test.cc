@@ -304,8 +304,9 @@ class Chance {
   }
   Operation Delete() {
     DeleteRequest request{AnyTarget(), Versions(), Actor()};
-    return {"delete " + Short(request.target.id),
-            [=](const RuleContext& context) { return JudgeDelete(request, context); }};
+    return {"delete " + Short(request.target.id), [=](const RuleContext& context) {
+              return JudgeDelete(WithDigest(request, context), context);
+            }};
   }
 
   // Adapters that are done with everything, at the one generation or the other; two of them, so
@@ -352,7 +353,17 @@ class Chance {
     return Below(2) == 0 ? Target{ChildId(), {}, {}} : Target{ChildId(), ChildKind(), RootId()};
   }
   ExpectedVersions Versions() {
-    return Below(4) == 0 ? ExpectedVersions{engine::Position{1 + Below(6)}} : ExpectedVersions{};
+    return Below(4) == 0 ? ExpectedVersions{ResourceVersion{engine::Position{1 + Below(6)}}}
+                         : ExpectedVersions{};
+  }
+  // A drawn version has only a position, which then decides whether it matches.
+  template <class Request>
+  static Request WithDigest(Request request, const RuleContext& context) {
+    const ResourceEntry* entry = context.image.Find(request.target.id);
+    for (ResourceVersion& version : request.if_match) {
+      version.digest = entry == nullptr ? 0 : entry->digest();
+    }
+    return request;
   }
   // Each create has an identifier of few, so that a removed one can come back.
   Operation Create(std::string parent_id, std::string name) {
@@ -373,8 +384,9 @@ class Chance {
     PatchRequest request{AnyTarget(), Versions(), R"({"p":)" + std::to_string(Below(3)) + "}",
                          Below(2) == 0 ? std::optional<Labels>() : Labels{{"team", Actor()}},
                          Actor()};
-    return {"patch " + Short(request.target.id),
-            [=](const RuleContext& context) { return JudgePatch(request, context); }};
+    return {"patch " + Short(request.target.id), [=](const RuleContext& context) {
+              return JudgePatch(WithDigest(request, context), context);
+            }};
   }
   RequestedReferences References() {
     RequestedReferences references;
@@ -393,8 +405,9 @@ class Chance {
   }
   Operation ForceDelete() {
     ForceDeleteRequest request{AnyTarget(), Versions(), Actor(), "stuck"};
-    return {"force " + Short(request.target.id),
-            [=](const RuleContext& context) { return JudgeForceDelete(request, context); }};
+    return {"force " + Short(request.target.id), [=](const RuleContext& context) {
+              return JudgeForceDelete(WithDigest(request, context), context);
+            }};
   }
 
   engine::Random& random_;

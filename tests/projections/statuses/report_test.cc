@@ -70,9 +70,9 @@ TEST_F(ReportTest, OfNoResourceIsRefused) {
 }
 
 TEST_F(ReportTest, AboutAnotherVersionThanExpectedIsRefusedBeforeItIsDropped) {
-  const auto seen = [this] { return store_.image()->Find(cluster_)->position(); };
+  const auto seen = [this] { return ResourceVersion::Of(*store_.image()->Find(cluster_)); };
   ReportRequest report = Report(store_, cluster_, "dns", 9);  // Would be dropped.
-  report.if_match = {engine::Position::kBeforeFirst};
+  report.if_match = {ResourceVersion()};
   EXPECT_EQ(ReasonOf(store_.Judge(report)), RefusalReason::kVersionMismatch);
   report.if_match = {seen()};
   EXPECT_TRUE(IsDropped(store_.Judge(report)));
