@@ -4,7 +4,7 @@
 //   openapi   3.1.0: schemas of 2020-12; 3.0.3: of draft 4 with `nullable`
 //
 // Prints {"document": {...}, "cases": [{"kind": "K0", "spec": {...}, "fits": true}]}, the document
-// having a schema for each kind in its components. What the two read differently on purpose is left out:
+// having a schema for each kind. What the two read differently on purpose is left out:
 // numbers that no double holds, formats that are remarks, look-ahead in patterns; so are
 // unevaluatedProperties and unevaluatedItems, over which this ajv trips.
 

@@ -26,7 +26,8 @@ TEST(UnlistedFieldsTest, ASchemaMayListAFieldInAnyWayOrAllowAll) {
       {R"("additionalProperties":true)", R"("x-kubernetes-preserve-unknown-fields":true)",
        R"("required":["b"])", R"("allOf":[{"properties":{"b":{}}}])",
        R"("oneOf":[{"required":["c"]},{"properties":{"b":{}}}])",
-       R"("$schema":"https://json-schema.org/draft/2020-12/schema","patternProperties":{"b":{}})"}) {
+       R"("$schema":"https://json-schema.org/draft/2020-12/schema",
+           "patternProperties":{"b":{}})"}) {
     EXPECT_EQ(Unlisted(R"({"properties":{"a":{}},)" + more + "}", R"({"a":1,"b":1})"), "") << more;
   }
   EXPECT_EQ(Unlisted(R"({"type":"object"})", R"({"b":1})"), "");
