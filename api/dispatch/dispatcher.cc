@@ -103,11 +103,12 @@ void Dispatcher::StopWrites() {
 
 void Dispatcher::Add(std::vector<Route> routes) {
   for (Route& route : routes) {
-    if (const auto* read = std::get_if<Read>(&route.action)) {
+    // A read that has no cached form answers with newer data than the client has asked for.
+    if (route.method == Method::kGet) {
       route.parameters.single.emplace_back("freshness");
-      if (TakesAsOf(*read)) {
-        route.parameters.single.push_back(kAsOf);
-      }
+    }
+    if (const auto* read = std::get_if<Read>(&route.action); read != nullptr && TakesAsOf(*read)) {
+      route.parameters.single.push_back(kAsOf);
     }
     // Every viewer passes kResources, so a route that writes must demand more.
     ENGINE_CHECK(route.access != Access::kResources || route.method == Method::kGet);
@@ -234,7 +235,9 @@ void Dispatcher::Start(const JobPtr& job) {
     auto refusal = job->ParseRead(store_);
     return refusal ? job->Refuse(*std::move(refusal)) : Park(job);
   }
-  job->responder = ReportIgnored(request, route.parameters, std::move(job->responder));
+  if (auto refusal = RefuseUnknown(request, route.parameters)) {
+    return job->Refuse(*std::move(refusal));
+  }
   if (auto refusal = RefuseAmbiguous(request, route.parameters)) {
     return job->Refuse(*std::move(refusal));
   }

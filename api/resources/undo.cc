@@ -304,6 +304,7 @@ std::vector<UndoWave> OrderSteps(const ResourceApi& api, const RollbackPlan& pla
     all.steps.push_back(&step);
   }
   std::vector<projections::RollbackCheck> checks = CheckRollback(all, rules);
+  KeepReplacements(plan.steps(), conflicts, rules.image, tenant, checks);
   for (std::size_t step = 0; step < checks.size(); ++step) {
     if (std::string why = WhyKindIsForeign(api, rules, plan.steps()[step].id); !why.empty()) {
       checks[step].obstacles.push_back(std::move(why));
@@ -321,6 +322,8 @@ std::vector<UndoWave> OrderSteps(const ResourceApi& api, const RollbackPlan& pla
       conflicts.push_back(
           {StateOfStep(plan.steps()[step], rules.image),
            *cause == step ? JoinTexts(checks[step].obstacles, "; ")
+           : std::ranges::count(checks[step].makes_room_for, *cause) > 0
+               ? WhyReplacementStays(other, tenant)
            : !tenant.Sees(other)
                ? "it depends on a resource that the caller cannot see"
                : absl::StrFormat("it depends on %s '%s', which stays as it is",

@@ -69,7 +69,7 @@ LoadCall ReportOn(const std::string& host, const char* adapter, const std::strin
                       R"({"type":"Available","status":"True"},{"type":"Applied","status":"True"},)"
                       R"({"type":"Health","status":"True"}],"data":{"attempts":%d,%s}})",
                       adapter, ++reports, member);
-  return {{"PUT", host + "/statuses", body},
+  return {{"PUT", host + "/statuses", body, {{"X-System", "true"}}},
           [](const LoadReply& reply) { return reply.status < 300; }};
 }
 

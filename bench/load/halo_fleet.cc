@@ -113,8 +113,10 @@ LoadCall HaloFleet::Report(FleetWork work, std::size_t server) {
     reports_.push_back(label + TextAfter(reply.body, R"("last_report_time":")"));
     return true;
   };
-  return {{"PUT", absl::StrFormat("%s/%s/statuses", support::kClusters, report.id),
-           std::move(report.body)},
+  return {{"PUT",
+           absl::StrFormat("%s/%s/statuses", support::kClusters, report.id),
+           std::move(report.body),
+           {{"X-System", "true"}}},  // With tenants, a team's own reports are refused.
           std::move(on_reply)};
 }
 

@@ -54,6 +54,12 @@ export async function AnAdminPreviewsEachChangeOfAKind() {
   await tab.sees(/Skipped rules.*mystery.*Fields/);
   await tab.sees(/maximum: 10.*self >= oldSelf/);
   await tab.assertLooksRight('kinds-detail');
+  await tab.press('Edit…');
+  await tab.fill('Definition', database());
+  await tab.press('Preview');
+  await tab.sees('rules no longer apply', 'dialog');
+  await tab.answer({ Reason: 'Disks are cheap again.' }, 'Save');
+  assert.equal((await server.call('kinds/Database')).schema.properties.size.maximum, undefined);
   await tab.press('Delete…');
   await tab.sees('still has resources', '.toast');
 

@@ -413,9 +413,10 @@ TEST_F(SettingsTest, TheDocumentOfSchemasIsReadWhereItIsNamed) {
   ASSERT_OK_AND_ASSIGN(
       const ServeConfig written,
       Serve({}, {},
-            std::string(kOpen) + "entities:\n- {kind: A, plural: as, spec_schema_name: ASpec}\n"));
+            std::string(kOpen) +
+                "entities:\n- {kind: Channel, plural: channels, spec_schema_name: ChannelSpec}\n"));
   EXPECT_THAT(written.server.of<ResourcesCapability>().spec_schemas.missing(),
-              ElementsAre("ASpec"));
+              ElementsAre("ChannelSpec"));
 }
 
 TEST_F(SettingsTest, ABadRegistryRefusesToStart) {

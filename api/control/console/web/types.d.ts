@@ -143,6 +143,7 @@ interface AdapterReport {
 }
 interface Revision {
   position: number;
+  etag: string;
   tx: number;
   time: string;
   actor: string;

@@ -97,7 +97,8 @@ async function askSave(draft) {
     async run({ reason }) {
       // Somebody may have changed the kind while this dialog was open.
       await previewOf(draft);
-      const params = { kind, adopt: String(adopts), skipUnsupported: String(skips) };
+      const confirm = preview.effects?.map(({ type }) => type).join(',');
+      const params = { kind, confirm, adopt: String(adopts), skipUnsupported: String(skips) };
       await send('PUT', KIND, params, draft.text, reasonHeader(reason));
       toast(`The kind ${kind} is ${result}.`);
       location.assign(href('kinds', kind));

@@ -25,9 +25,9 @@ const delayedTeardown = (planned) => [
 
 /**
  * A dry run tells the delay, which also depends on other resources.
- * @param {Resource} resource @param {number} position @param {true} [now]
+ * @param {Resource} resource @param {string} etag @param {true} [now]
  */
-async function askDelete({ name, kind, tenancy, href: path }, position, now) {
+async function askDelete({ name, kind, tenancy, href: path }, etag, now) {
   /** @type {Resource} */
   const planned = await bodyOf(await send('DELETE', path, { now, dryRun: 'All' }));
   const when = now ? ' now' : '';
@@ -43,7 +43,7 @@ async function askDelete({ name, kind, tenancy, href: path }, position, now) {
       const headers = {
         'X-Halo-Reason': encodeURIComponent(reason),
         // Somebody may have cancelled the deletion while the dialog was open.
-        ...(now && { 'If-Match': `"${position}-0"` }),
+        ...(now && { 'If-Match': etag }),
       };
       /** @type {Resource} */
       const done = await bodyOf(await send('DELETE', path, { now }, undefined, headers));
@@ -57,13 +57,13 @@ async function askDelete({ name, kind, tenancy, href: path }, position, now) {
 }
 
 /** @param {Resource} resource @param {import('./resource_detail.js').Detail} detail */
-export const deleteButtons = (resource, { position }) => [
+export const deleteButtons = (resource, { etag }) => [
   mayEdit(resource) &&
     (!resource.delete_after || resource.delete_refusal) &&
-    action('Delete…', () => askDelete(resource, position), { look: 'bad' }),
+    action('Delete…', () => askDelete(resource, etag), { look: 'bad' }),
   may('admin') &&
     resource.delete_after &&
-    action('Delete now…', () => askDelete(resource, position, true), { look: 'bad' }),
+    action('Delete now…', () => askDelete(resource, etag, true), { look: 'bad' }),
 ];
 
 /** @param {Resource} row */
@@ -92,7 +92,7 @@ export function deletionNotice(resource) {
  * Only a resource that is being deleted can be forced.
  * @param {Resource} resource @param {import('./resource_detail.js').Detail} detail
  */
-export const forceDeleteButton = ({ name, kind, tenancy, href: path }, { position, waits }) =>
+export const forceDeleteButton = ({ name, kind, tenancy, href: path }, { etag, waits }) =>
   may('admin') &&
   action(
     'Force-delete…',
@@ -113,7 +113,7 @@ export const forceDeleteButton = ({ name, kind, tenancy, href: path }, { positio
         confirm: `Force-delete the ${kindName(kind)}`,
         danger: true,
         async run({ reason }) {
-          const headers = { 'If-Match': `"${position}-0"` };
+          const headers = { 'If-Match': etag };
           await send('POST', `${path}/force-delete`, {}, JSON.stringify({ reason }), headers);
           toast(`${name} is removed.`);
         },

@@ -37,8 +37,8 @@ export async function loadResource(id) {
   ]);
   const last = resource ?? revisions.rows.find((row) => row.resource)?.resource;
   const name = last ? fullName(last) : id;
-  const position = newest?.position ?? 0;
-  return { id, name, resource, last, revisions, position, waits: pending.items[0]?.waitsFor ?? [] };
+  const etag = newest?.etag ?? '';
+  return { id, name, resource, last, revisions, etag, waits: pending.items[0]?.waitsFor ?? [] };
 }
 
 /** @typedef {Awaited<ReturnType<typeof loadResource>>} Detail */

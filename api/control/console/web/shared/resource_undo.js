@@ -23,18 +23,18 @@ const ONLY_THE_RECORD = [
 const VERBS = { revert: 'is reverted', restore: 'is restored', delete: 'is deleted' };
 
 /**
- * Returns a function that sends the request for the version at `position`. Without a reason, that
+ * Returns a function that sends the request for the version with `etag`. Without a reason, that
  * is a dry run.
- * @param {'revert' | 'restore'} verb @param {string} id @param {number} position
+ * @param {'revert' | 'restore'} verb @param {string} id @param {string} etag
  * @param {object} body @returns {(reason?: string) => Promise<Response>}
  */
-const change = (verb, id, position, body) => (reason) =>
+const change = (verb, id, etag, body) => (reason) =>
   send(
     'POST',
     `${RESOURCE}/${verb}`,
     { id, dryRun: reason ? undefined : 'All' },
     JSON.stringify(body),
-    { 'If-Match': `"${position}-0"`, 'X-Halo-Reason': encodeURIComponent(reason ?? '') },
+    { 'If-Match': etag, 'X-Halo-Reason': encodeURIComponent(reason ?? '') },
   );
 
 /** A page of the past would not show the result. @param {string} id */
@@ -42,9 +42,9 @@ function leavePast(id) {
   if (currentRoute().query.as_of) location.hash = href('resources', id);
 }
 
-/** @param {Resource} current @param {number} position @param {number} generation */
-async function askRevert(current, position, generation) {
-  const revert = change('revert', current.id, position, { generation });
+/** @param {Resource} current @param {string} etag @param {number} generation */
+async function askRevert(current, etag, generation) {
+  const revert = change('revert', current.id, etag, { generation });
   /** @type {Resource} */
   const planned = await bodyOf(await revert());
   const isSame = planned.generation === current.generation;
@@ -66,9 +66,9 @@ async function askRevert(current, position, generation) {
   });
 }
 
-/** @param {string} id @param {number} position */
-async function askRestore(id, position) {
-  const restore = change('restore', id, position, {});
+/** @param {string} id @param {string} etag */
+async function askRestore(id, etag) {
+  const restore = change('restore', id, etag, {});
   /** @type {Resource & {restored_with: {items: Resource[], total: number}}} */
   const { name, tenancy, kind, generation, restored_with: below } = await bodyOf(await restore());
   const names = below.items.slice(0, 8).map((child) => child.name);
@@ -184,10 +184,10 @@ async function askUndo({ actor, tx: since }) {
 async function askReturn({ id, generation }) {
   /** @type {Items<Revision>} */
   const { items } = await read(`${RESOURCE}/history`, { id, limit: 1 });
-  const [{ resource, position }] = items;
+  const [{ resource, etag }] = items;
   return resource && !resource.deleted_time
-    ? askRevert(resource, position, generation)
-    : askRestore(id, position);
+    ? askRevert(resource, etag, generation)
+    : askRestore(id, etag);
 }
 
 /** @param {Resource} earlier @param {'go'} [look] */
@@ -196,8 +196,8 @@ export const revertButton = (earlier, look) =>
   action('Revert…', () => askReturn(earlier), { look, of: fullName(earlier) });
 
 /** @param {import('./resource_detail.js').Detail} detail */
-export const restoreButton = ({ id, position, last }) =>
-  mayEdit(last) && action('Restore…', () => askRestore(id, position), { look: 'go' });
+export const restoreButton = ({ id, etag, last }) =>
+  mayEdit(last) && action('Restore…', () => askRestore(id, etag), { look: 'go' });
 
 /** @param {import('./resource_detail.js').Detail} detail */
 export const cancelDeletionButton = (detail) =>
@@ -208,7 +208,7 @@ export const cancelDeletionButton = (detail) =>
  * @param {Revision} revision
  * @param {import('./resource_detail.js').Detail} detail
  */
-export function revisionActions(revision, { resource: current, position, last }) {
+export function revisionActions(revision, { resource: current, etag, last }) {
   const { resource, removal } = revision;
   /** @param {string} label @param {() => Promise<void>} open */
   const button = (label, open) =>
@@ -231,7 +231,7 @@ export function revisionActions(revision, { resource: current, position, last })
       isEarlier &&
         !current.deleted_time &&
         !resource.deleted_time && [
-          button('Revert to this…', () => askRevert(current, position, resource.generation)),
+          button('Revert to this…', () => askRevert(current, etag, resource.generation)),
           ' · ',
         ],
       button('Undo from here…', () => askUndo(revision)),
