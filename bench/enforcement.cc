@@ -72,9 +72,10 @@ void CompareWithGet() {
     std::filesystem::copy(HALO_SOURCE_ROOT "/tests/control_plane" + name, policy + name);
   }
   const plane::Replica replica{OrDie(support::HaloServer::Start(
-      *store, {"--policy-dir", policy, "--log-level", "warn", "--gateway-token-file",
-               OrDie(files.Write("token", plane::kGatewayToken)), "--workload-key-file",
-               OrDie(files.Write("key", plane::PrivateKeyPem("workload")))}))};
+      *store,
+      {"--policy-dir", policy, "--log-level", "warn", "--gateway-trust-subject",
+       "--gateway-token-file", OrDie(files.Write("token", plane::kGatewayToken)),
+       "--workload-key-file", OrDie(files.Write("key", plane::PrivateKeyPem("workload")))}))};
   std::vector<RequestKind> kinds = RequestKinds(replica);
   const auto run = [&](RequestKind& kind) {
     // The load shares the processors, so it makes each request only once.

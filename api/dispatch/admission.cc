@@ -151,6 +151,26 @@ Response RefuseByGrants(const Request& request, const absl::Status& why) {
       engine::MessageOf(why));
 }
 
+std::optional<Response> RefuseUnknownTenants(const TenantOptions& options, const Request& request,
+                                             const engine::View& view) {
+  const absl::Status checked = CheckStoredTenants(options, view);
+  if (checked.ok()) {
+    return std::nullopt;
+  }
+  return RefuseRequest(request, ProblemCode::kUnavailable, engine::MessageOf(checked))
+      .With("Retry-After", "1");
+}
+
+Mutation UnlessTenantsAreUnknown(const TenantOptions& options, Mutation mutation) {
+  return [&options, mutation = std::move(mutation)](
+             const Call& call, const engine::DecideContext& context) -> absl::StatusOr<Decision> {
+    if (auto refusal = RefuseUnknownTenants(options, *call.request, context.view)) {
+      return Decision{*std::move(refusal)};
+    }
+    return mutation(call, context);
+  };
+}
+
 std::optional<Response> Admission::NameTenant(Access access, const Request& request,
                                               Caller& caller) const {
   if (!IsAboutResources(access)) {
@@ -175,9 +195,10 @@ std::string Admission::AddressOf(const Request& request) const {
   return authenticator_.options().trusted_proxies.ClientOf(request);
 }
 
-bool Admission::IsOpenTo(const Request& request) const {
-  return GUARD("open.forwarded",
-               authenticator_.options().is_open_to_forwarded || !IsForwarded(request));
+bool Admission::MayHaveCredential(const Request& request) const {
+  const auto has = [&request](std::string_view name) { return request.Header(name).has_value(); };
+  return has("Authorization") || has("Cookie") ||
+         std::ranges::any_of(authenticator_.options().issuers, has, &IssuerOptions::header);
 }
 
 Denial Admission::DenialOf(Access access, Call& call, Response refusal) const {
@@ -196,6 +217,9 @@ Denial Admission::DenialOf(Access access, Call& call, Response refusal) const {
 }
 
 bool Admission::StillAdmits(const Call& call, const ProvenView& view) const {
+  if (call.kinds != nullptr && !CheckStoredTenants(tenants(), *view.ptr()).ok()) {
+    return false;
+  }
   return call.gate != nullptr ? call.gate->StillAdmits(call, view)
                               : !call.caller.is_admin || OperatorOf(*call.request).has_value();
 }
@@ -227,10 +251,6 @@ Admission::Verdict Admission::Authenticate(const Request& request, bool may_need
     return caller;
   }
   if (!authenticator_.enabled()) {
-    if (!IsOpenTo(request)) {
-      return RefuseCredentials(request, ProblemCode::kUnauthenticated,
-                               "a request through a proxy needs an operator's token or a session");
-    }
     return caller;
   }
   AuthVerdict verdict = authenticator_.Check(request, may_need_keys);

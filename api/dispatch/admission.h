@@ -39,12 +39,16 @@ class Admission {
   // Call it before the first request. `gate` must outlive every request.
   void AddGate(Gate& gate) { gates_.push_back(&gate); }
   bool has_tenants() const { return authenticator_.options().tenant.enabled; }
+  const TenantOptions& tenants() const { return authenticator_.options().tenant; }
   // Returns the gate that judges the request in the place of Judge, or null.
   Gate* GateFor(Access access, const Request& request) const;
   std::string AddressOf(const Request& request) const;
-  // Whether the request may use what this server offers without a credential.
-  bool IsOpenTo(const Request& request) const;
-  // Whether the credential of a long response, such as a stream of events, still holds.
+  // Whether the settings serve resources to callers without a credential.
+  bool is_open() const { return !authenticator_.enabled(); }
+  // Whether the request has a header that can hold a credential.
+  bool MayHaveCredential(const Request& request) const;
+  // Whether a long response, such as a stream of events, may go on: its credential still holds, and
+  // the replica may still serve resources if it is about those.
   bool StillAdmits(const Call& call, const ProvenView& view) const;
 
   // The caller, the refusal, or the keys without which it cannot be said. `may_need_keys`: false
@@ -74,6 +78,13 @@ class Admission {
 
 // Returns the 400 or 403 for a failure of api/dispatch/authorization.h.
 Response RefuseByGrants(const Request& request, const absl::Status& why);
+
+// Another replica can store the first resource of a tenant at any time, so each request about
+// resources needs CheckStoredTenants on its own view. These make the 503 of a read and of a write.
+std::optional<Response> RefuseUnknownTenants(const TenantOptions& options, const Request& request,
+                                             const engine::View& view);
+// `options` must outlive the result.
+Mutation UnlessTenantsAreUnknown(const TenantOptions& options, Mutation mutation);
 
 inline bool IsMutation(const Request& request) {
   return request.method() != Method::kGet && request.method() != Method::kHead;

@@ -5,6 +5,7 @@
 #include "api/common/quoting.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "projections/resources/image.h"
 
 namespace api {
 namespace {
@@ -132,6 +133,21 @@ std::string PermissionFor(Access access) {
     }
   }
   return Allows({"viewer"}, access) ? "read" : "admin";
+}
+
+absl::Status CheckStoredTenants(const TenantOptions& options, const engine::View& view) {
+  if (!GUARD_AGAINST("tenant.store-decides", options.is_undecided)) {
+    return absl::OkStatus();
+  }
+  // No resource is served from a stream that cannot be read.
+  const auto image = engine::ImageIn<projections::ResourcesImage>(view);
+  if (!image.ok() || (*image)->size() == (*image)->without_tenancy()) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(
+      "the store's resources belong to tenants, but this server has none: give it the section "
+      "server.tenant of the other replicas, or write `server.tenant.enabled: false` to show all "
+      "resources to every caller");
 }
 
 absl::Status CheckDimensions(const projections::Tenancy& tenant, const TenantOptions& options) {

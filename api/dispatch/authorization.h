@@ -5,6 +5,7 @@
 
 #include "api/dispatch/caller.h"
 #include "api/identity/options.h"
+#include "engine/view.h"
 
 namespace api {
 
@@ -26,6 +27,10 @@ std::vector<std::string> RoleNames(const Caller& caller);
 std::vector<std::string> PermissionNames(const Caller& caller);
 // Returns the permission of the control plane that includes `access`.
 std::string PermissionFor(Access access);
+
+// Fails with kInvalidArgument if resources of the view have tenants, and the settings say nothing
+// about tenants. Such a replica would show every team's resources to all callers.
+absl::Status CheckStoredTenants(const TenantOptions& options, const engine::View& view);
 
 // The following fail with kPermissionDenied, or with kInvalidArgument for a malformed tenant. Their
 // messages are for the client.

@@ -9,18 +9,18 @@
 #include "api/common/typed_token.h"
 #include "api/dispatch/authorization.h"
 #include "api/identity/bearer.h"
+#include "api/identity/secrets.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/base/text.h"
 
 namespace api {
 namespace {
 
 constexpr std::size_t kMaxNameBytes = 255;
-// A valid token passes from a blocked address, so only its length protects it.
-constexpr std::size_t kShortestSafeToken = 16;
 
 // Returns the name and the token of a line without quotes. `rest` is what follows the colon.
 std::pair<std::string_view, std::string_view> NameAndTokenIn(std::string_view name,
@@ -48,10 +48,16 @@ bool EqualInConstantTime(std::string_view a, std::string_view b) {
   return difference == 0;
 }
 
-absl::Status CheckLine(std::string_view name, std::string_view token, int line) {
-  const auto refuse = [line](std::string_view why) {
-    return absl::InvalidArgumentError(absl::StrFormat("line %d: %s", line, why));
+// Adds the token of a line to `names`. A token that two names share stays there with no name.
+absl::Status AddTokenLine(std::string_view line, int number, bool (*is_weak)(std::string_view),
+                          std::map<std::string, std::string>& names) {
+  const auto refuse = [number](std::string_view why) {
+    return absl::InvalidArgumentError(absl::StrFormat("line %d: %s", number, why));
   };
+  const std::size_t colon = line.find(':');
+  const std::string_view rest =
+      colon == std::string_view::npos ? std::string_view() : engine::Trim(line.substr(colon + 1));
+  const auto [name, token] = NameAndTokenIn(engine::Trim(line.substr(0, colon)), rest);
   if (name.empty() || token.empty()) {
     return refuse("expected name:token");
   }
@@ -60,6 +66,31 @@ absl::Status CheckLine(std::string_view name, std::string_view token, int line) 
   }
   if (HasControl(name) || HasControl(token)) {
     return refuse("a control character");
+  }
+  // An admin may delete a token and leave its comment. But a generated token may begin with `#`.
+  if (rest.starts_with('#') &&
+      (token.size() < kShortestSafeToken || rest.find_first_of(" \t") != rest.npos)) {
+    engine::Log(engine::Severity::kWarning, "an operator has a comment in place of a token",
+                {{"line", number}});
+    return absl::OkStatus();
+  }
+  if (is_weak != nullptr && is_weak(token)) {
+    return refuse(
+        "the token can be guessed, because it is short, repeats itself or counts; replace it "
+        "with the output of `openssl rand -hex 32`");
+  }
+  if (token.find_first_of(" \t") != std::string_view::npos) {
+    engine::Log(engine::Severity::kWarning,
+                "an operator's token has a blank in it; a comment must begin with #",
+                {{"line", number}});
+  }
+  // Quotes and `#` can also be parts of a token, so the text as it is written counts too.
+  for (const std::string_view form : {token, rest}) {
+    std::string& owner = names.try_emplace(engine::Sha256Of(form), name).first->second;
+    if (owner != name) {
+      owner.clear();
+      return refuse("the token belongs to another name too");
+    }
   }
   return absl::OkStatus();
 }
@@ -77,52 +108,23 @@ bool Caller::May(Access access) const {
          std::ranges::any_of(grants, [access](const Grant& one) { return Allows(one, access); });
 }
 
-absl::StatusOr<AdminTokens> AdminTokens::Parse(std::string_view text) {
+absl::StatusOr<AdminTokens> AdminTokens::Parse(std::string_view text,
+                                               bool (*is_weak)(std::string_view),
+                                               std::vector<std::string>* faults) {
   AdminTokens tokens;
-  int number = 0;
-  while (!text.empty()) {
+  for (int number = 1; !text.empty(); ++number) {
     const std::string_view line = TakeTypedLine(text);
-    ++number;
     if (line.empty() || line.front() == '#') {
       continue;
     }
-    const std::size_t colon = line.find(':');
-    const std::string_view rest =
-        colon == std::string_view::npos ? std::string_view() : engine::Trim(line.substr(colon + 1));
-    const auto [name, token] = NameAndTokenIn(engine::Trim(line.substr(0, colon)), rest);
-    RETURN_IF_ERROR(CheckLine(name, token, number));
-    const bool is_short = token.size() < kShortestSafeToken;
-    // An admin may delete a token and leave its comment. But a generated token may begin with `#`.
-    if (rest.starts_with('#') && (is_short || rest.find_first_of(" \t") != rest.npos)) {
-      engine::Log(engine::Severity::kWarning, "an operator has a comment in place of a token",
-                  {{"line", number}});
-      continue;
-    }
-    // The `#` may be a part of a long token, whose short beginning must not become valid.
-    if (GUARD_AGAINST("admin.cut-token", is_short && WithoutComment(rest) != rest)) {
-      return absl::InvalidArgumentError(absl::StrFormat(
-          "line %d: a token before a comment needs at least 16 characters", number));
-    }
-    if (is_short) {
-      engine::Log(engine::Severity::kWarning,
-                  "an operator's token is short enough to be guessed; use `openssl rand -hex 32`",
-                  {{"line", number}});
-    }
-    if (token.find_first_of(" \t") != std::string_view::npos) {
-      engine::Log(engine::Severity::kWarning,
-                  "an operator's token has a blank in it; a comment must begin with #",
-                  {{"line", number}});
-    }
-    // Quotes and `#` can also be parts of a token, so the text as it is written counts too.
-    for (const std::string_view form : {token, rest}) {
-      const auto [place, inserted] =
-          tokens.names_.emplace(engine::Sha256Of(form), std::string(name));
-      if (!inserted && place->second != name) {
-        return absl::InvalidArgumentError(
-            absl::StrFormat("line %d: the token belongs to another name too", number));
-      }
+    const absl::Status added = AddTokenLine(line, number, is_weak, tokens.names_);
+    if (faults == nullptr) {
+      RETURN_IF_ERROR(added);
+    } else if (!added.ok()) {
+      faults->push_back(engine::MessageOf(added));
     }
   }
+  std::erase_if(tokens.names_, [](const auto& entry) { return entry.second.empty(); });
   return tokens;
 }
 

@@ -77,9 +77,14 @@ class AdminTokens {
 
   // One `name:token` a line; empty lines and lines that start with `#` are left out. A name may
   // have several tokens. Blanks around names and tokens and byte-order marks are ignored.
-  // Fails with kInvalidArgument, naming the line: no colon, an empty name or token, a control
-  // character, a name over 255 bytes, a token that two names share. Never quotes a token.
-  static absl::StatusOr<AdminTokens> Parse(std::string_view text);
+  //
+  // A line is bad if it has no colon, an empty name or token, a control character, a name over 255
+  // bytes, a token that another name has too, or a token that `is_weak` refuses. With `faults`, bad
+  // lines are left out and described there. Without it, the first one fails with kInvalidArgument.
+  // A description names the line, and never quotes a token.
+  static absl::StatusOr<AdminTokens> Parse(std::string_view text,
+                                           bool (*is_weak)(std::string_view) = nullptr,
+                                           std::vector<std::string>* faults = nullptr);
 
   bool empty() const { return names_.empty(); }
   const std::map<std::string, std::string>& names_by_hash() const { return names_; }

@@ -31,6 +31,11 @@ class Dispatcher {
              ParkingLimit limit = {});
 
   void Add(std::vector<Route> routes);
+  // Adds a route of Access::kPublic whose action gets the caller, if that has a valid credential.
+  void AddWithOptionalCredential(Route route);
+  // Returns a handler that runs `route`, which is a read and becomes no row, for a caller with a
+  // valid credential. If there is none, or `route` fails, `anonymous` answers.
+  Handler WithOptionalCredential(Route route, Handler anonymous);
   // Requests that have found the route go on.
   void Remove(Method method, const std::string& pattern);
   const std::vector<std::shared_ptr<const Route>>& rows() const { return rows_; }
@@ -58,6 +63,8 @@ class Dispatcher {
  private:
   struct Job;
   using JobPtr = std::shared_ptr<Job>;
+
+  Handler HandlerFor(std::shared_ptr<const Route> row);
 
   // The usual path: Run and Start; then Prepare and Submit, or Park, OnCaughtUp, Answer.
   void Run(const JobPtr& job);

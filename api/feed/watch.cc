@@ -162,7 +162,7 @@ Audience AudienceOf(const Admission& admission, const Call& call, Lane& lane,
   Audience audience{.is_admin = caller.is_admin, .until = caller.until};
   audience.tenant_name = call.tenant_name;
   audience.has_session = call.gate != nullptr;
-  if (audience.has_session || caller.is_admin) {
+  if (audience.has_session || caller.is_admin || admission.tenants().is_undecided) {
     // The view need not be proven: it only has to be as new as the records that the watch sends.
     audience.is_admitted = [&admission, call](const engine::ViewPtr& view) {
       return admission.StillAdmits(call, ProvenView(view));

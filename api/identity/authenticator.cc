@@ -105,6 +105,10 @@ AuthVerdict Authenticator::Check(const Request& request, bool may_need_keys) con
   }
   switch (last) {
     case Opinion::kAbsent:
+      // No issuer reads this header, so its token was meant to be one of Halo's own.
+      if (!BearerToken(request.Header("Authorization").value_or("")).empty()) {
+        return Unauthenticated{ProblemCode::kInvalidCredentials, "the token is not valid"};
+      }
       return Unauthenticated{ProblemCode::kUnauthenticated, "a bearer token is required"};
     case Opinion::kNotBearer:
       return Unauthenticated{ProblemCode::kInvalidCredentials,

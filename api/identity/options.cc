@@ -129,8 +129,8 @@ absl::Status CheckIssuers(const std::vector<IssuerOptions>& issuers) {
   if (issuers.empty()) {
     return absl::InvalidArgumentError(
         "server.jwt.configs: token validation is enabled but no issuer is configured; add one, or "
-        "give --admin-token-file and set server.jwt.enabled to true, which lets in only "
-        "operators' tokens and sessions; false lets everybody change resources");
+        "give --admin-token-file, which lets in only Halo's own credentials; "
+        "`server.jwt.enabled: false` lets everybody change resources");
   }
   for (std::size_t i = 0; i < issuers.size(); ++i) {
     RETURN_IF_ERROR(CheckIssuer(absl::StrFormat("server.jwt.configs[%d]", i), issuers[i]));

@@ -20,11 +20,12 @@ struct IssuerOptions {
   std::string jwk_cert_file;
   std::string jwk_cert_ca_file;
   std::string header = "Authorization";  // Where its tokens are: `Bearer TOKEN`.
-  std::string audience;                  // Empty: any.
+  std::string audience;                  // It is empty only with `any_audience`.
   std::string identity_claim = "email";
   std::string identity_claim_pattern;    // A regular expression; empty: any text.
   std::string identity_header;           // Says who acts, before the claim; empty: the claim only.
   std::string jwk_cert_token_file = {};  // Holds a bearer token for `jwk_cert_url`.
+  bool any_audience = false;             // Its tokens for other applications are accepted too.
 };
 
 // A header that says one thing of whose a request is: `X-HyperFleet-Org: acme` is `org=acme`.
@@ -46,16 +47,16 @@ struct TenantOptions {
   std::string system_header;  // `true` in it: the system itself asks.
   std::vector<TenantDimension> dimensions;
   bool claims_enabled = false;  // Tenants come from the validated token, not from headers.
+  // The settings do not mention `enabled`, so a store whose resources have tenants is refused.
+  bool is_undecided = false;
 };
 
 struct IdentityOptions {
   bool jwt_enabled = false;
   // With `jwt_enabled` and no issuer, only operators' tokens and sessions are let in.
   std::vector<IssuerOptions> issuers;
-  // Whether a forwarded request may use what needs no credential.
-  bool is_open_to_forwarded = true;
   TenantOptions tenant;
-  // Headers of identity and tenancy count from these only; empty: from everybody.
+  // Headers of identity and tenancy count from these only. Settings with such headers need some.
   TrustedProxies trusted_proxies;
 };
 

@@ -21,4 +21,9 @@ std::string TokenHash(std::string_view token);
 // Returns the hash of the request's bearer token, or of the empty text if it has none.
 std::string BearerHash(const Request& request);
 
+// Whether a token is short, has few different characters, or has a run such as `12345678`. A valid
+// token passes from a blocked address, so only its strength protects it.
+inline constexpr std::size_t kShortestSafeToken = 16;
+bool IsGuessable(std::string_view token);
+
 }  // namespace api

@@ -53,52 +53,65 @@ absl::Status AddExtraEntities(const YamlValue& node, ConfigFile& file) {
   return absl::OkStatus();
 }
 
-absl::Status ReadSection(const std::string& prefix, const YamlValue& section, ConfigFile& file) {
-  ASSIGN_OR_RETURN(const auto members, YamlMembers(section));
+absl::Status ReadKey(const std::string& key, const YamlValue& node, ConfigFile& file) {
+  if (key == "entities") {
+    ASSIGN_OR_RETURN(file.entities, ReadEntities(node));
+  } else if (key == "extra_entities") {
+    RETURN_IF_ERROR(node.is_null() ? absl::OkStatus() : AddExtraEntities(node, file));
+  } else if (key == "server.jwt.configs") {
+    ASSIGN_OR_RETURN(file.issuers, ReadIssuers(node));
+  } else if (key == "server.tenant.dimensions") {
+    ASSIGN_OR_RETURN(file.dimensions, ReadDimensions(node));
+  } else if (IsKnownKey(key)) {
+    ASSIGN_OR_RETURN(file.values[key], node.is_list() ? ListOf(key, node) : YamlText(node));
+  } else {
+    return AtLine(node, absl::StrFormat("unknown key %s", key));
+  }
+  return absl::OkStatus();
+}
+
+// Fails only if `section` itself is no map of distinct keys.
+absl::Status ReadSection(const std::string& prefix, const YamlValue& section, ConfigFile& file,
+                         Refusals& refusals) {
+  if (section.is_null()) {
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(auto members, YamlMembers(section));
+  // `extra_entities` comes last, because it adds to `entities` wherever that stands.
+  std::ranges::stable_partition(members,
+                                [](const auto& one) { return one.first != "extra_entities"; });
   for (const auto& [name, node] : members) {
     const std::string key = prefix.empty() ? name : absl::StrFormat("%s.%s", prefix, name);
-    if (key == "entities") {
-      ASSIGN_OR_RETURN(file.entities, ReadEntities(node));
-    } else if (key == "server.jwt.configs") {
-      ASSIGN_OR_RETURN(file.issuers, ReadIssuers(node));
-    } else if (key == "server.tenant.dimensions") {
-      ASSIGN_OR_RETURN(file.dimensions, ReadDimensions(node));
-    } else if (IsKnownKey(key)) {
-      ASSIGN_OR_RETURN(file.values[key], node.is_list() ? ListOf(key, node) : YamlText(node));
-    } else if (IsSection(key)) {
-      if (!node.is_null()) {
-        RETURN_IF_ERROR(ReadSection(key, node, file));
-      }
-    } else if (key != "extra_entities") {
-      return AtLine(node, absl::StrFormat("unknown key %s", key));
-    }
-  }
-  // It comes last, because it adds to `entities` wherever that stands.
-  for (const auto& [name, node] : members) {
-    if (prefix.empty() && name == "extra_entities" && !node.is_null()) {
-      return AddExtraEntities(node, file);
+    const absl::Status read = IsSection(key) && !IsKnownKey(key)
+                                  ? ReadSection(key, node, file, refusals)
+                                  : ReadKey(key, node, file);
+    refusals.Add(read);
+    if (!read.ok()) {
+      file.refused_keys.insert(key);
     }
   }
   return absl::OkStatus();
 }
 
-absl::StatusOr<ConfigFile> ParseConfigYaml(const std::string& text) {
-  ASSIGN_OR_RETURN(const YamlValue root, ReadYamlDocument(text));
-  ConfigFile file;
-  if (!root.is_null()) {
-    RETURN_IF_ERROR(ReadSection("", root, file));
-  }
-  return file;
-}
-
 }  // namespace
 
-absl::StatusOr<ConfigFile> ParseConfigFile(const std::string& text) {
-  absl::StatusOr<ConfigFile> file = ParseConfigYaml(text);
-  if (!file.ok()) {
-    return absl::InvalidArgumentError(engine::MessageOf(file.status()) + YamlHint(text));
+std::optional<ConfigFile> InspectConfigFile(const std::string& text, Refusals& refusals) {
+  const absl::StatusOr<YamlValue> root = ReadYamlDocument(text);
+  ConfigFile file;
+  Refusals found;
+  const absl::Status whole = root.ok() ? ReadSection("", *root, file, found) : root.status();
+  found.Add(whole);
+  for (const Refusals::Item& item : found.all()) {
+    refusals.Add(absl::InvalidArgumentError(engine::MessageOf(item.why) + YamlHint(text)));
   }
-  return file;
+  return whole.ok() ? std::optional(std::move(file)) : std::nullopt;
+}
+
+absl::StatusOr<ConfigFile> ParseConfigFile(const std::string& text) {
+  Refusals refusals;
+  std::optional<ConfigFile> file = InspectConfigFile(text, refusals);
+  RETURN_IF_ERROR(refusals.first());
+  return std::move(file).value_or(ConfigFile());
 }
 
 }  // namespace api

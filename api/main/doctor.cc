@@ -1,8 +1,11 @@
 #include "api/main/doctor.h"
 
+#include <algorithm>
 #include <filesystem>
+#include <sstream>
 
 #include "api/cli/doctor/doctor.h"
+#include "api/main/command_flags.h"
 #include "api/main/database_url.h"
 #include "api/main/serve_config.h"
 #include "api/main/values.h"
@@ -14,32 +17,52 @@
 namespace api::cli {
 namespace {
 
-absl::StatusOr<Settings> LoadSettingsForDoctor(DoctorFlags& flags) {
-  Environment given = {{"config", flags.config.path},
-                       {"data-dir", flags.store.data_dir},
-                       {"database-url-file", flags.store.database_url_file},
-                       {"database-insecure-tls", flags.store.insecure_tls ? "true" : ""},
-                       {"policy-dir", flags.policy_dir},
-                       {"portal-config", flags.portal_config},
-                       {"mirror-url-file", flags.mirror_url_file},
-                       {"audit-config", flags.audit_config}};
-  std::erase_if(given, [](const auto& flag) { return flag.second.empty(); });
-  // An operator's shell may have variables that the server never sees.
-  Environment environment;
-  for (const auto& [name, value] : ReadEnvironment()) {
-    Environment one;
-    one[name] = value;
-    if (const absl::Status known = CheckVariables(one, given); known.ok()) {
-      environment.merge(one);
-    } else {
-      flags.config.doubts.push_back(engine::MessageOf(known));
-    }
+// The doctor has these settings of the server as flags of its own.
+Environment OwnFlagsOfDoctor(const DoctorFlags& flags) {
+  return {{"config", flags.config.path},
+          {"data-dir", flags.store.data_dir},
+          {"database-url-file", flags.store.database_url_file},
+          {"database-insecure-tls", flags.store.insecure_tls ? "true" : ""},
+          {"policy-dir", flags.policy_dir},
+          {"portal-config", flags.portal_config},
+          {"mirror-url-file", flags.mirror_url_file},
+          {"audit-config", flags.audit_config}};
+}
+
+Environment ParseServerFlags(std::vector<std::string> words, Refusals& refusals) {
+  CLI::App serve;
+  serve.allow_extras()->set_help_flag();
+  const CommandFlags flags(serve, kServeCommand);
+  std::ranges::reverse(words);  // CLI11 reads them from the end.
+  try {
+    serve.parse(words);
+  } catch (const CLI::ParseError& error) {
+    refusals.Add(absl::InvalidArgumentError(error.what()));
   }
+  for (const std::string& word : serve.remaining()) {
+    refusals.Add(absl::InvalidArgumentError("`halo-server serve` does not take `" +
+                                            word.substr(0, word.find('=')) + "`"));
+  }
+  return flags.Given();
+}
+
+Settings LoadSettingsForDoctor(DoctorFlags& flags, Refusals& refusals) {
+  Environment given = OwnFlagsOfDoctor(flags);
+  std::erase_if(given, [](const auto& flag) { return flag.second.empty(); });
   // A file in the usual places may be another program's, and need not be about a named target.
   const bool has_target =
       !flags.servers.empty() || given.contains("data-dir") || given.contains("database-url-file");
-  return Settings::Load(std::move(given), std::move(environment),
-                        UsualConfigFiles().first(has_target ? 0 : UsualConfigFiles().size()));
+  given.merge(ParseServerFlags(flags.config.server_flags, refusals));
+  // An operator's shell may have variables that the server never sees.
+  const Environment environment = ReadEnvironment();
+  for (const auto& variable : environment) {
+    if (const absl::Status known = CheckVariables({variable}, given); !known.ok()) {
+      flags.config.doubts.push_back(engine::MessageOf(known));
+    }
+  }
+  return Settings::Inspect(std::move(given), environment,
+                           UsualConfigFiles().first(has_target ? 0 : UsualConfigFiles().size()),
+                           refusals);
 }
 
 absl::Status TakeStoreForDoctor(const Settings& settings, StorageFlags& store) {
@@ -78,13 +101,12 @@ absl::Status TakeCertificatesForDoctor(const Settings& settings, std::vector<std
 }
 
 // Fills in what the flags leave open.
-absl::Status TakeSettingsForDoctor(DoctorFlags& flags) {
-  ASSIGN_OR_RETURN(const Settings settings, LoadSettingsForDoctor(flags));
-  flags.config.path = settings.path();
+absl::Status TakeTargetsForDoctor(const Settings& settings, DoctorFlags& flags) {
   RETURN_IF_ERROR(ReadBool(settings, "database-insecure-tls", flags.store.insecure_tls));
   RETURN_IF_ERROR(ReadText(settings, "policy-dir", flags.policy_dir));
   RETURN_IF_ERROR(ReadText(settings, "portal-config", flags.portal_config));
   RETURN_IF_ERROR(ReadText(settings, "mirror-url-file", flags.mirror_url_file));
+  RETURN_IF_ERROR(ReadText(settings, "audit-config", flags.audit_config));
   if (flags.cert_files.empty()) {
     RETURN_IF_ERROR(TakeCertificatesForDoctor(settings, flags.cert_files));
   }
@@ -93,25 +115,56 @@ absl::Status TakeSettingsForDoctor(DoctorFlags& flags) {
     RETURN_IF_ERROR(TakeStoreForDoctor(settings, store));
     flags.store = store;
   }
-  if (settings.has_file()) {
-    if (const auto config = ReadServeConfig(settings); !config.ok()) {
-      flags.config.doubts.push_back("a server would not start: " +
-                                    engine::MessageOf(config.status()));
-    } else {
-      GrantTargets targets{config->server.identity.tenant, {}};
-      for (const projections::EntityDescriptor& entity : config->server.registry.entities()) {
-        targets.kinds.insert(entity.kind);
-      }
-      flags.config.grant_targets = std::move(targets);
-    }
-  }
   return absl::OkStatus();
 }
 
+// The doctor's own flags only name what to check, which may be the store of another program.
+bool AreOfServer(const Settings& settings, const DoctorFlags& flags) {
+  const Environment own = OwnFlagsOfDoctor(flags);
+  const auto is_of_server = [&own](const Settings::Line& line) { return !own.contains(line.name); };
+  return settings.path().empty() ? !flags.config.server_flags.empty() ||
+                                       std::ranges::any_of(settings.Dump(), is_of_server)
+                                 : settings.has_file();
+}
+
+void TakeSettingsForDoctor(DoctorFlags& flags) {
+  Refusals refusals;
+  const Settings settings = LoadSettingsForDoctor(flags, refusals);
+  flags.config.path = settings.path();
+  refusals.Add(TakeTargetsForDoctor(settings, flags));
+  // The doctor itself could not do what it was asked to, so none of these is in doubt.
+  const std::size_t certain = refusals.all().size();
+  if (AreOfServer(settings, flags)) {
+    refusals.Add(ReadLogConfig(settings).status());
+    const ServeConfig config = InspectServeConfig(settings, refusals);
+    GrantTargets targets{config.server.identity.tenant, {}};
+    for (const projections::EntityDescriptor& entity : config.server.registry.entities()) {
+      targets.kinds.insert(entity.kind);
+    }
+    flags.config.grant_targets = std::move(targets);
+  }
+  for (std::size_t i = 0; i < refusals.all().size(); ++i) {
+    const Refusals::Item& item = refusals.all()[i];
+    std::istringstream lines(engine::MessageOf(item.why));
+    for (std::string line; std::getline(lines, line);) {
+      if (item.is_lack && i >= certain) {
+        flags.config.doubts.push_back("a server would not start: " + line);
+      } else {
+        flags.config.refusals.push_back(line);
+      }
+    }
+  }
+}
+
 absl::Status DoctorWithSettings(const DoctorFlags& given, Format format, std::ostream& out) {
+  const std::vector<std::string>& words = given.config.server_flags;
+  if (!words.empty() && !words[0].starts_with('-')) {
+    return absl::InvalidArgumentError(
+        "the doctor takes only flags: its own, and after `--` those of `halo-server serve`");
+  }
   engine::SetLogLevel(engine::Severity::kError);  // The report has what the warnings would say.
   DoctorFlags flags = given;
-  flags.config.refusal = TakeSettingsForDoctor(flags);
+  TakeSettingsForDoctor(flags);
   return Doctor(flags, format, out);
 }
 

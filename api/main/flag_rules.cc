@@ -66,8 +66,10 @@ std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& con
       {"killswitch-key-file", has("gateway-token-file") || has("gateway-killswitch-token-file"),
        "needs --gateway-token-file or --gateway-killswitch-token-file"},
       {"killswitch-key-file", is_durable, kDurable},
-      {"killswitch-key-file", kill_pem != portal.release_key_pem, "must not be the release key"},
-      {"workload-key-file", workload_pem != kill_pem && workload_pem != portal.release_key_pem,
+      {"killswitch-key-file", !kill_key || kill_pem != portal.release_key_pem,
+       "must not be the release key"},
+      {"workload-key-file",
+       !workload_key || (workload_pem != kill_pem && workload_pem != portal.release_key_pem),
        "must be a key of its own, not the kill key or the release key"},
       {"portal-config", !DirectoriesOverlap(portal.policy_repo_dir, policy_dir),
        "has a policyRepoDir that is, contains or lies inside --policy-dir"},
@@ -76,6 +78,10 @@ std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& con
       {"dev-insecure-groups", has("dev-insecure-user"), kDevUser},
       {"dev-insecure-roles", has("dev-insecure-user"), kDevUser},
       {"dev-insecure-admin", has("dev-insecure-user"), kDevUser},
+      {"max-tenant-bytes",
+       config.server.of<ResourcesCapability>().max_tenant_bytes == 0 ||
+           config.server.identity.tenant.enabled,
+       "needs server.tenant.enabled"},
       {"leader-lease-ttl", !has("lease-ttl"), "sets the same value as --lease-ttl; give only one"},
       {"scim-token-sha256-file", is_durable, kDurable},
       {"scim-authoritative", has("scim-token-sha256-file"), "needs --scim-token-sha256-file"},
@@ -102,16 +108,17 @@ std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& con
 
 }  // namespace
 
-absl::Status CheckFlagRules(const Settings& settings, const ServeConfig& config) {
+void CheckFlagRules(const Settings& settings, const ServeConfig& config, Refusals& refusals) {
   for (const FlagRule& rule : FlagRules(settings, config)) {
     if (!GUARD("serve.flag-rules", rule.holds || !IsFlagSet(settings, rule.flag))) {
       const Settings::Value value = *settings.Find(rule.flag);
       const std::string message = value.source + " " + rule.refusal;
-      return value.from_flag ? absl::InvalidArgumentError(message)
-                             : absl::FailedPreconditionError(message);
+      const absl::Status why = value.from_flag ? absl::InvalidArgumentError(message)
+                                               : absl::FailedPreconditionError(message);
+      std::string_view(rule.refusal).starts_with("needs ") ? refusals.AddLack(why)
+                                                           : refusals.Add(why);
     }
   }
-  return absl::OkStatus();
 }
 
 }  // namespace api

@@ -2,14 +2,12 @@
 
 #pragma once
 
-#include <absl/status/status.h>
-
 #include "api/main/serve_config.h"
 
 namespace api {
 
-// Fails with one line that names the flag of the first broken rule, with the codes of
-// ReadServeConfig. REQUIRES: all of `config` has been read.
-absl::Status CheckFlagRules(const Settings& settings, const ServeConfig& config);
+// Adds one line for each broken rule, which names its flag, with the codes of ReadServeConfig.
+// REQUIRES: all of `config` has been read.
+void CheckFlagRules(const Settings& settings, const ServeConfig& config, Refusals& refusals);
 
 }  // namespace api

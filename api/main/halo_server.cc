@@ -16,6 +16,7 @@
 #include "api/common/nearest.h"
 #include "api/common/version.h"
 #include "api/http_client/authorities.h"
+#include "api/main/command_flags.h"
 #include "api/main/database_metrics.h"
 #include "api/main/export_command.h"
 #include "api/main/import_command.h"
@@ -57,55 +58,15 @@ int Fail(const absl::Status& why, int code) {
   return code;
 }
 
-// What was wrong with flags is wrong use; everything else is an error.
+// A restart corrects no setting, but a file that cannot be read may appear.
 int FailOfSettings(const absl::Status& why) {
-  return Fail(why, absl::IsInvalidArgument(why) ? kWrongUse : kFailure);
+  return Fail(why, absl::IsNotFound(why) ? kFailure : kWrongUse);
 }
 
-// Declares the flags of a command; `values` gets what was given, by flag, after parsing.
-class Flags {
- public:
-  Flags(CLI::App& command, unsigned bit) {
-    for (const Setting& setting : AllSettings()) {
-      if (setting.flag.empty() || (setting.commands & bit) == 0) {
-        continue;
-      }
-      std::string names = "--" + std::string(setting.flag);
-      if (!setting.alias.empty()) {
-        names += (setting.alias.size() == 1 ? ",-" : ",--") + std::string(setting.alias);
-      }
-      const std::string help(setting.help);
-      CLI::Option* option =
-          setting.value.empty() ? command.add_flag(names, help) : command.add_option(names, help);
-      if (!setting.value.empty()) {
-        // `--log-masking-enabled` alone is `true`.
-        const bool is_bool = setting.value == "BOOL";
-        option->type_name(std::string(setting.value))->expected(is_bool ? 0 : 1, 1);
-        option->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
-      }
-      if (setting.value == "FILE" || setting.value == "DIR") {
-        option->check(
-            [](const std::string& path) { return path.empty() ? "the path is empty" : ""; });
-      }
-      options_.emplace_back(setting.flag, option);
-    }
-  }
-
-  std::map<std::string, std::string, std::less<>> Given() const {
-    std::map<std::string, std::string, std::less<>> given;
-    for (const auto& [flag, option] : options_) {
-      if (option->count() > 0) {
-        const std::vector<std::string>& results = option->results();
-        const std::string text = results.empty() ? "" : results.back();
-        given.emplace(flag, text.empty() && option->get_expected_min() == 0 ? "true" : text);
-      }
-    }
-    return given;
-  }
-
- private:
-  std::vector<std::pair<std::string, CLI::Option*>> options_;
-};
+// Once a command has begun its work, only kInvalidArgument blames a setting.
+int FailOfWork(const absl::Status& why) {
+  return Fail(why, absl::IsInvalidArgument(why) ? kWrongUse : kFailure);
+}
 
 absl::Status MigrateFirst(const ServeConfig& config, bool may_make_store) {
   if (!config.auto_migrate) {
@@ -244,7 +205,7 @@ int Serve(const Settings& settings, Signals& signals) {
   }
   const auto mirror = ConfigureMirror(settings, config->server);
   if (!mirror.ok()) {
-    return Fail(mirror.status(), kFailure);
+    return FailOfSettings(mirror.status());
   }
   const engine::Duration shutdown_timeout = config->shutdown_timeout;
   const char* const scheme = config->server.tls == nullptr ? "http" : "https";
@@ -262,7 +223,7 @@ int Serve(const Settings& settings, Signals& signals) {
   }
   LogStart(settings, *config, **engine);
   if (const absl::Status status = (*server)->Serve(**engine); !status.ok()) {
-    return Fail(status, kFailure);
+    return FailOfWork(status);
   }
   if (*mirror != nullptr) {
     (*mirror)->Start((*server)->host());
@@ -316,13 +277,13 @@ int RunMigrate(const Settings& settings) {
 
 int PrintReport(const absl::StatusOr<std::string>& report) {
   if (!report.ok()) {
-    return FailOfSettings(report.status());
+    return FailOfWork(report.status());
   }
   std::fputs(report->c_str(), stdout);
   return 0;
 }
 
-int Run(const Flags& flags, const std::function<int(const Settings&)>& command) {
+int Run(const CommandFlags& flags, const std::function<int(const Settings&)>& command) {
   auto settings = Settings::Load(flags.Given(), ReadEnvironment(), UsualConfigFiles());
   if (!settings.ok()) {
     return FailOfSettings(settings.status());
@@ -375,19 +336,19 @@ int Main(int argc, char** argv) {
   serve->footer(
       "Every flag can also be given as HALO_<FLAG> in the environment.\n"
       "example: halo-server serve --listen 127.0.0.1:8080 --database-url-file url.txt");
-  const Flags serve_flags(*serve, kServeCommand);
+  const CommandFlags serve_flags(*serve, kServeCommand);
   CLI::App* migrate = app.add_subcommand("migrate", "make a store, or bring its schema up to date");
   migrate->footer("example: halo-server migrate --database-url-file url.txt --grant-to halo_app");
-  const Flags migrate_flags(*migrate, kMigrateCommand);
+  const CommandFlags migrate_flags(*migrate, kMigrateCommand);
   CLI::App* importer = app.add_subcommand(
       "import", "copy the data of Halo, Halos or HyperFleet into an empty store");
   importer->footer(
       "example: halo-server import --from-data-dir ./halo-data --database-url-file url.txt");
-  const Flags import_flags(*importer, kImportCommand);
+  const CommandFlags import_flags(*importer, kImportCommand);
   CLI::App* exporter = app.add_subcommand(
       "export", "copy the store to a data directory, to Halos' files or to HyperFleet");
   exporter->footer("example: halo-server export --database-url-file url.txt --to-data-dir ./copy");
-  const Flags export_flags(*exporter, kExportCommand);
+  const CommandFlags export_flags(*exporter, kExportCommand);
   CLI::App* version = app.add_subcommand("version", "print the version");
   version->footer("example: halo-server version");
   std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);

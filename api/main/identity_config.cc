@@ -8,6 +8,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/http/host_and_port.h"
+#include "api/identity/identity_claim.h"
 #include "api/main/values.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -25,88 +26,76 @@ bool ServesResources(const Settings& settings) {
   return !settings.has_file() || !settings.file()->entities || !settings.file()->entities->empty();
 }
 
-// Such a file cannot be that of a server whose issuers were forgotten.
-bool HasOnlyKinds(const ConfigFile& file) {
-  return file.entities && file.values.size() == file.values.count("server.openapi_schema_path");
+// A file that serves resources, and has more than kinds, may be that of a server whose issuers were
+// forgotten.
+bool MayHaveForgottenIssuers(const Settings& settings) {
+  const std::optional<ConfigFile>& file = settings.file();
+  return settings.Find("server-jwt-enabled") ||
+         (file && ServesResources(settings) &&
+          (!file->entities ||
+           file->values.size() > file->values.count("server.openapi_schema_path")));
 }
 
-// `said`: server.jwt.enabled was given.
-absl::Status ReadIssuers(const Settings& settings, bool said, ServeConfig& config) {
+absl::Status AsBadSetting(const absl::Status& status) {
+  return status.ok() ? status : absl::FailedPreconditionError(engine::MessageOf(status));
+}
+
+void CheckSomebodyGetsIn(const Settings& settings, ServeConfig& config, Refusals& refusals) {
+  if (settings.Find("admin-token-file") || settings.IsRefused("server.jwt.configs") ||
+      !config.server.of<PortalCapability>().portal.session_key.empty()) {
+    return;
+  }
+  if (GUARD_AGAINST("serve.jwt", MayHaveForgottenIssuers(settings))) {
+    return refusals.AddLack(AsBadSetting(CheckIssuers({})));
+  }
+  config.warnings.emplace_back(
+      "resource routes refuse every request, because nobody has a credential: give "
+      "--admin-token-file, or let `halo init DIR` write a whole configuration; "
+      "--server-jwt-enabled=false opens them to everybody");
+}
+
+absl::Status CheckAudience(std::size_t index, const IssuerOptions& issuer) {
+  if (issuer.audience.empty() == issuer.any_audience) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrFormat(
+      "server.jwt.configs[%d]: the issuer %s %s", index, issuer.issuer_url,
+      issuer.any_audience
+          ? "has an audience, so delete `any_audience: true`"
+          : "has no audience: write `audience: NAME` with the `aud` of its tokens for Halo, or "
+            "`any_audience: true` to accept its tokens for all other applications too"));
+}
+
+void ReadTokens(const Settings& settings, ServeConfig& config, Refusals& refusals) {
   IdentityOptions& identity = config.server.identity;
+  identity.jwt_enabled = true;
+  refusals.Add(ReadBool(settings, "server-jwt-enabled", identity.jwt_enabled));
+  if (!identity.jwt_enabled) {
+    return;
+  }
   if (settings.has_file()) {
     identity.issuers = settings.file()->issuers;
   }
-  const bool has_way_in = !config.server.of<CredentialsCapability>().token_file.empty() ||
-                          !config.server.of<PortalCapability>().portal.session_key.empty();
-  if (identity.issuers.empty() && has_way_in) {
-    if (!said) {
-      config.warnings.emplace_back(
-          "resource routes need an operator's token or a session, because the configuration file "
-          "names no issuer: name one, or set server.jwt.enabled to true to confirm this");
-    }
-    return absl::OkStatus();
+  if (identity.issuers.empty()) {
+    return CheckSomebodyGetsIn(settings, config, refusals);
   }
-  if (!said && identity.issuers.empty() && HasOnlyKinds(*settings.file())) {
-    config.warnings.emplace_back(
-        "resource routes refuse every request, because nobody has a credential: give "
-        "--admin-token-file, or let `halo init DIR --kind KIND` write a whole configuration");
-    return absl::OkStatus();
-  }
-  const absl::Status checked = CheckIssuers(identity.issuers);
-  if (!GUARD("serve.jwt", checked.ok())) {
-    return absl::FailedPreconditionError(engine::MessageOf(checked));
-  }
-  for (const IssuerOptions& issuer : identity.issuers) {
+  refusals.Add(AsBadSetting(CheckIssuers(identity.issuers)));
+  for (std::size_t i = 0; i < identity.issuers.size(); ++i) {
+    const IssuerOptions& issuer = identity.issuers[i];
     if (!issuer.jwk_cert_ca_file.empty()) {
-      RETURN_IF_ERROR(ReadFile(issuer.jwk_cert_ca_file).status());
+      refusals.Add(ReadFile(issuer.jwk_cert_ca_file).status());
     }
-    if (!GUARD("serve.warn-audience", !issuer.audience.empty())) {
-      config.warnings.push_back(absl::StrFormat(
-          "the issuer %s has no audience, so its tokens for any other application are accepted: "
-          "set audience in server.jwt.configs",
-          issuer.issuer_url));
+    refusals.Add(CheckAudience(i, issuer));
+    if (const auto rules = IdentityRules::Make(issuer); !rules.ok()) {
+      refusals.Add(absl::FailedPreconditionError(
+          absl::StrFormat("issuer %s: %s", issuer.issuer_url, engine::MessageOf(rules.status()))));
     }
   }
-  return absl::OkStatus();
-}
-
-// Nothing is configured, so only callers on this machine may come without a credential.
-absl::Status OpenToThisMachine(const Settings& settings, ServeConfig& config) {
-  if (!GUARD("serve.loopback", IsLoopback(config.server.listen))) {
-    return absl::FailedPreconditionError(absl::StrFormat(
-        "to listen on %s, give --admin-token-file and set server.jwt.enabled to true "
-        "(--server-jwt-enabled), which lets in only operators' tokens, sessions and the issuers "
-        "that you name; false serves resources to everybody without authentication",
-        config.server.listen));
-  }
-  // A proxy may add no header, so its requests cannot be told from those of this machine.
-  const bool has_login = config.server.of<PeopleCapability>().dev_user.empty();
-  if (!GUARD("serve.behind-proxy", !(has_login && KnowsOfProxy(settings, config)))) {
-    config.server.identity.jwt_enabled = true;
-    config.warnings.emplace_back(
-        "resource routes need an operator's token or a session: the server is behind a proxy, "
-        "and server.jwt is not configured");
-  } else {
-    config.warnings.emplace_back(
-        "resource routes are open to everybody on this machine: no authentication is configured");
-  }
-  return absl::OkStatus();
-}
-
-absl::Status ReadTokens(const Settings& settings, ServeConfig& config) {
-  IdentityOptions& identity = config.server.identity;
-  identity.jwt_enabled = settings.has_file();
-  const bool said = settings.Find("server-jwt-enabled").has_value();
-  RETURN_IF_ERROR(ReadBool(settings, "server-jwt-enabled", identity.jwt_enabled));
-  identity.is_open_to_forwarded = said && !identity.jwt_enabled;
-  if (identity.jwt_enabled) {
-    return ReadIssuers(settings, said, config);
-  }
-  return said ? absl::OkStatus() : OpenToThisMachine(settings, config);
 }
 
 absl::Status ReadTenants(const Settings& settings, ServeConfig& config) {
   TenantOptions& tenant = config.server.identity.tenant;
+  tenant.is_undecided = !settings.Find("server-tenant-enabled");
   RETURN_IF_ERROR(ReadBool(settings, "server-tenant-enabled", tenant.enabled));
   RETURN_IF_ERROR(ReadText(settings, "server-tenant-system-header", tenant.system_header));
   RETURN_IF_ERROR(ReadBool(settings, "server-tenant-claims-enabled", tenant.claims_enabled));
@@ -119,25 +108,19 @@ absl::Status ReadTenants(const Settings& settings, ServeConfig& config) {
   if (settings.has_file()) {
     tenant.dimensions = settings.file()->dimensions;
   }
-  const absl::Status checked = CheckTenants(tenant);
-  if (!GUARD("serve.tenant", checked.ok())) {
-    return absl::FailedPreconditionError(engine::MessageOf(checked));
-  }
-  return absl::OkStatus();
+  const bool is_checked =
+      GUARD_AGAINST("serve.tenant", !settings.IsRefused("server.tenant.dimensions"));
+  return is_checked ? AsBadSetting(CheckTenants(tenant)) : absl::OkStatus();
 }
 
-// What strangers can say in headers, as long as it does not matter who sends them; empty: nothing.
+// Says which headers only a gateway may send. It is empty if there are none.
 std::string_view ToldByHeaders(const IdentityOptions& identity) {
   if (identity.tenant.enabled && !identity.tenant.claims_enabled) {
-    return "tenants come from headers, and any client that reaches this listener can send them";
+    return "server.tenant takes tenants from headers";
   }
-  const bool names_actors =
-      identity.jwt_enabled && std::ranges::any_of(identity.issuers, [](const IssuerOptions& one) {
-        return !one.identity_header.empty();
-      });
-  return names_actors
-             ? "the user's identity comes from a header, and any client with a token can send it"
-             : "";
+  const bool names_actors = std::ranges::any_of(
+      identity.issuers, [](const IssuerOptions& one) { return !one.identity_header.empty(); });
+  return names_actors ? "identity_header in server.jwt.configs takes the user from a header" : "";
 }
 
 absl::Status ReadProxies(const Settings& settings, ServeConfig& config) {
@@ -151,9 +134,11 @@ absl::Status ReadProxies(const Settings& settings, ServeConfig& config) {
     return absl::OkStatus();
   }
   const std::string_view told = ToldByHeaders(config.server.identity);
-  if (!told.empty() && !IsLoopback(config.server.listen)) {
-    config.warnings.push_back(
-        absl::StrFormat("%s: set --trusted-proxy-cidrs to the networks of the gateway", told));
+  if (GUARD_AGAINST("serve.proxies", !told.empty())) {
+    return absl::FailedPreconditionError(absl::StrFormat(
+        "%s, which any client could send: name your gateway's networks, as in "
+        "`halo: {trusted_proxy_cidrs: [10.1.2.0/24]}` or --trusted-proxy-cidrs 10.1.2.0/24",
+        told));
   }
   return absl::OkStatus();
 }
@@ -162,8 +147,7 @@ void WarnOfOpenResources(const Settings& settings, ServeConfig& config) {
   const IdentityOptions& identity = config.server.identity;
   // Only the gateway can name a tenant then, and a request without one is refused.
   const bool is_behind_gateway = identity.tenant.enabled && !identity.trusted_proxies.empty();
-  const bool is_open = identity.is_open_to_forwarded && !is_behind_gateway &&
-                       ServesResources(settings) &&
+  const bool is_open = !identity.jwt_enabled && !is_behind_gateway && ServesResources(settings) &&
                        (!IsLoopback(config.server.listen) || KnowsOfProxy(settings, config));
   if (!GUARD("serve.warn-open", !is_open)) {
     config.server.of<CredentialsCapability>().are_resources_open = true;
@@ -182,12 +166,11 @@ bool IsLoopback(std::string_view address) {
   return host == "localhost" || host == "::1" || (is_v4 && host.starts_with("127."));
 }
 
-absl::Status ReadIdentity(const Settings& settings, ServeConfig& config) {
-  RETURN_IF_ERROR(ReadTokens(settings, config));
-  RETURN_IF_ERROR(ReadTenants(settings, config));
-  RETURN_IF_ERROR(ReadProxies(settings, config));
+void ReadIdentity(const Settings& settings, ServeConfig& config, Refusals& refusals) {
+  ReadTokens(settings, config, refusals);
+  refusals.Add(ReadTenants(settings, config));
+  refusals.Add(ReadProxies(settings, config));
   WarnOfOpenResources(settings, config);
-  return absl::OkStatus();
 }
 
 }  // namespace api

@@ -2,8 +2,6 @@
 
 #pragma once
 
-#include <absl/status/status.h>
-
 #include "api/main/serve_config.h"
 #include "api/main/settings.h"
 
@@ -15,9 +13,8 @@ bool IsLoopback(std::string_view address);
 // Fills in `config.server.identity`, and the warnings where something is open to somebody.
 // REQUIRES: the listeners and the flags of the capabilities have been read.
 //
-// Without tokens to check there are two honest ways: nobody but this machine, or everybody because
-// somebody said so. Everything else fails with kFailedPrecondition, naming the setting (of a flag
-// with kInvalidArgument); a file that cannot be read with kNotFound.
-absl::Status ReadIdentity(const Settings& settings, ServeConfig& config);
+// Resources need a credential unless `server.jwt.enabled` is false. Each refusal names its setting,
+// and has a code of ReadServeConfig.
+void ReadIdentity(const Settings& settings, ServeConfig& config, Refusals& refusals);
 
 }  // namespace api

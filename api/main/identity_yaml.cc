@@ -27,6 +27,10 @@ absl::StatusOr<IssuerOptions> ReadIssuer(const YamlValue& node) {
       {"identity_header", &issuer.identity_header}};
   ASSIGN_OR_RETURN(const auto members, YamlMembers(node));
   for (const auto& [key, value] : members) {
+    if (key == "any_audience") {
+      ASSIGN_OR_RETURN(issuer.any_audience, YamlBool(value, key));
+      continue;
+    }
     const auto text = texts.find(key);
     if (text == texts.end()) {
       return AtLine(value, absl::StrFormat("unknown key server.jwt.configs[].%s", key));

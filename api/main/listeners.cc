@@ -74,10 +74,10 @@ absl::StatusOr<std::shared_ptr<TlsContext>> ReadTls(const Settings& settings,
 }  // namespace
 
 absl::Status ReadListeners(const Settings& settings, ServerOptions& server) {
+  server.listen = "127.0.0.1:8080";
   ASSIGN_OR_RETURN(server.tls, ReadTls(settings, "server"));
   ASSIGN_OR_RETURN(server.metrics_tls, ReadTls(settings, "metrics"));
   ASSIGN_OR_RETURN(server.health_tls, ReadTls(settings, "health"));
-  server.listen = "127.0.0.1:8080";
   RETURN_IF_ERROR(ReadListener(settings, "server", "127.0.0.1", 8080, server.listen));
   RETURN_IF_ERROR(ReadAddress(settings, "listen", server.listen));
   RETURN_IF_ERROR(ReadListener(settings, "metrics", "localhost", 9090, server.metrics_listen));

@@ -5,8 +5,7 @@
 #include <system_error>
 #include <utility>
 
-#include <absl/strings/str_format.h>
-
+#include "api/common/quoting.h"
 #include "api/main/database_url.h"
 #include "api/main/flag_rules.h"
 #include "api/main/identity_config.h"
@@ -48,8 +47,7 @@ absl::Status ReadSpecSchemas(const Settings& settings, ServerOptions& server) {
     ASSIGN_OR_RETURN(const auto written, projections::Registry::Create(std::move(kinds)));
     auto schemas = SpecSchemas::WithoutDocument(written);
     if (!schemas.ok()) {
-      return absl::FailedPreconditionError(absl::StrFormat("%s: set server.openapi_schema_path",
-                                                           engine::MessageOf(schemas.status())));
+      return absl::FailedPreconditionError(engine::MessageOf(schemas.status()));
     }
     server.of<ResourcesCapability>().spec_schemas = *std::move(schemas);
     return absl::OkStatus();
@@ -58,9 +56,22 @@ absl::Status ReadSpecSchemas(const Settings& settings, ServerOptions& server) {
   auto schemas = SpecSchemas::Create(document, server.registry);
   if (!schemas.ok()) {
     return absl::FailedPreconditionError(
-        absl::StrFormat("%s: %s", path, engine::MessageOf(schemas.status())));
+        path + ": " +
+        Substitute(engine::MessageOf(schemas.status()), {{"\n", "\n" + path + ": "}}));
   }
   server.of<ResourcesCapability>().spec_schemas = *std::move(schemas);
+  return absl::OkStatus();
+}
+
+absl::Status ReadConfiguredKinds(const Settings& settings, ServeConfig& config) {
+  // Only some of the kinds are known then, and the file has been refused already.
+  if (settings.IsRefused("entities") || settings.IsRefused("extra_entities")) {
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(ReadRegistry(settings, config.server));
+  RETURN_IF_ERROR(ReadSpecSchemas(settings, config.server));
+  std::ranges::copy(config.server.of<ResourcesCapability>().spec_schemas.warnings(),
+                    std::back_inserter(config.warnings));
   return absl::OkStatus();
 }
 
@@ -205,26 +216,30 @@ std::vector<Flag> ServeFlags(ServeConfig& config) {
   return flags;
 }
 
-absl::StatusOr<ServeConfig> ReadServeConfig(const Settings& settings) {
+ServeConfig InspectServeConfig(const Settings& settings, Refusals& refusals) {
   ServeConfig config;
-  RETURN_IF_ERROR(ReadListeners(settings, config.server));
+  refusals.Add(ReadListeners(settings, config.server));
   config.server.drain_grace = std::chrono::seconds(5);
   config.server.of<ExportCapability>().variable = std::bind_front(&Settings::Variable, settings);
   for (const Flag& flag : ServeFlags(config)) {
-    RETURN_IF_ERROR(ReadWith(settings, flag.setting.flag, flag.set));
+    refusals.Add(ReadWith(settings, flag.setting.flag, flag.set));
   }
   config.server.readiness.max_age =
       config.server.readiness.ping_timeout + std::chrono::milliseconds(500);
-  RETURN_IF_ERROR(ReadAccessLog(settings, config.server.access_log));
-  RETURN_IF_ERROR(ReadIdentity(settings, config));
-  RETURN_IF_ERROR(ReadRegistry(settings, config.server));
-  RETURN_IF_ERROR(ReadSpecSchemas(settings, config.server));
-  std::ranges::copy(config.server.of<ResourcesCapability>().spec_schemas.warnings(),
-                    std::back_inserter(config.warnings));
-  RETURN_IF_ERROR(ReadBackend(settings, config));
-  RETURN_IF_ERROR(ReadTracing(settings, config.tracing, config.without_effect));
-  RETURN_IF_ERROR(CheckFlagRules(settings, config));
-  RETURN_IF_ERROR(CheckController(settings, config));
+  refusals.Add(ReadAccessLog(settings, config.server.access_log));
+  ReadIdentity(settings, config, refusals);
+  refusals.Add(ReadConfiguredKinds(settings, config));
+  refusals.Add(ReadBackend(settings, config));
+  refusals.Add(ReadTracing(settings, config.tracing, config.without_effect));
+  CheckFlagRules(settings, config, refusals);
+  refusals.Add(CheckController(settings, config));
+  return config;
+}
+
+absl::StatusOr<ServeConfig> ReadServeConfig(const Settings& settings) {
+  Refusals refusals;
+  ServeConfig config = InspectServeConfig(settings, refusals);
+  RETURN_IF_ERROR(refusals.first());
   return config;
 }
 

@@ -52,11 +52,14 @@ struct MigrateConfig {
 // The flags of the server and of its capabilities, bound to `config`.
 std::vector<Flag> ServeFlags(ServeConfig& config);
 
-// All fail with kInvalidArgument when a flag is wrong (exit code 2), with kFailedPrecondition when
+// All fail with kInvalidArgument when a flag is wrong, with kFailedPrecondition when
 // something else that was configured is, and with kNotFound for a file that cannot be read.
 absl::StatusOr<LogConfig> ReadLogConfig(const Settings& settings);
 absl::Status ReadAccessLog(const Settings& settings, AccessLogOptions& options);
 absl::StatusOr<ServeConfig> ReadServeConfig(const Settings& settings);
 absl::StatusOr<MigrateConfig> ReadMigrateConfig(const Settings& settings);
+
+// Reads as much as it can, and adds all that ReadServeConfig could fail with to `refusals`.
+ServeConfig InspectServeConfig(const Settings& settings, Refusals& refusals);
 
 }  // namespace api

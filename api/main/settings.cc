@@ -91,7 +91,7 @@ constexpr auto kFlags = std::to_array<Setting>({
 // Who may use the routes of resources.
 constexpr auto kCallers = std::to_array<Setting>({
     {"server-jwt-enabled", "", "server.jwt.enabled", "",
-     "validate tokens against server.jwt.configs (on if there is a configuration file)"},
+     "resources need a credential, such as a token of server.jwt.configs; false opens them (true)"},
     {"server-tenant-enabled", "", "server.tenant.enabled", "",
      "tell tenants apart by the headers of server.tenant.dimensions"},
     {"server-tenant-claims-enabled", "", "server.tenant.claims_enabled", "",
@@ -99,8 +99,7 @@ constexpr auto kCallers = std::to_array<Setting>({
     {"server-tenant-system-header", "", "server.tenant.system_header", "NAME",
      "the header that is `true` for a system caller"},
     {"trusted-proxy-cidrs", "", "halo.trusted_proxy_cidrs", "CIDR,...",
-     "trust X-Forwarded-For from these networks (none), and headers of tenants and identities from "
-     "these only (all)"},
+     "trust X-Forwarded-For and the headers of tenants and identities from these networks (none)"},
 });
 
 // Keys of the file of the resource API's other servers, with their flags.
@@ -132,7 +131,7 @@ constexpr auto kKeys = std::to_array<Setting>({
     {"log-masking-enabled", "", "logging.masking.enabled", "BOOL", "mask secrets in logs (true)",
      kAll},
     {"log-masking-sensitive-headers", "", "logging.masking.headers", "NAME,...",
-     "headers that hold secrets", kAll},
+     "headers to mask although the log shows them by default", kAll},
     {"log-masking-sensitive-fields", "", "logging.masking.fields", "WORD,...",
      "words in names of fields that hold secrets", kAll},
     {"", "", "logging.otel.enabled", "BOOL", "", 0},
@@ -204,24 +203,22 @@ absl::StatusOr<std::string> ReadFile(const std::string& path) {
 absl::StatusOr<Settings> Settings::Load(std::map<std::string, std::string, std::less<>> flags,
                                         Environment environment,
                                         std::span<const std::string_view> usual_files) {
+  RETURN_IF_ERROR(CheckVariables(environment, flags));
+  Refusals refusals;
+  Settings settings = Inspect(std::move(flags), std::move(environment), usual_files, refusals);
+  RETURN_IF_ERROR(refusals.first());
+  return settings;
+}
+
+Settings Settings::Inspect(std::map<std::string, std::string, std::less<>> flags,
+                           Environment environment, std::span<const std::string_view> usual_files,
+                           Refusals& refusals) {
   Settings settings;
   settings.flags_ = std::move(flags);
-  RETURN_IF_ERROR(CheckVariables(environment, settings.flags_));
   settings.environment_ = WithoutServiceLinks(std::move(environment));
   settings.path_ = settings.FindFile(usual_files);
   if (!settings.path_.empty()) {
-    ASSIGN_OR_RETURN(const std::string text, ReadFile(settings.path_));
-    auto file = ParseConfigFile(text);
-    if (!file.ok()) {
-      return absl::FailedPreconditionError(
-          absl::StrFormat("%s: %s", settings.path_, engine::MessageOf(file.status())));
-    }
-    // The file is not in place yet, so this finds only a flag or a variable. The reverse stays a
-    // conflict: a unit's --data-dir must not hide the database that the file names.
-    if (settings.Find("database-url-file")) {
-      file->values.erase("halo.data_dir");
-    }
-    settings.file_ = *std::move(file);
+    settings.ReadConfigFile(refusals);
   }
   for (const Value& value : settings.Given(FlagEffect::kNone)) {
     if (value.text != "false") {
@@ -229,6 +226,24 @@ absl::StatusOr<Settings> Settings::Load(std::map<std::string, std::string, std::
     }
   }
   return settings;
+}
+
+void Settings::ReadConfigFile(Refusals& refusals) {
+  const absl::StatusOr<std::string> text = ReadFile(path_);
+  if (!text.ok()) {
+    return refusals.Add(text.status());
+  }
+  Refusals of_file;
+  std::optional<ConfigFile> file = InspectConfigFile(*text, of_file);
+  for (const Refusals::Item& item : of_file.all()) {
+    refusals.Add(absl::FailedPreconditionError(path_ + ": " + engine::MessageOf(item.why)));
+  }
+  // The file is not in place yet, so this finds only a flag or a variable. The reverse stays a
+  // conflict: a unit's --data-dir must not hide the database that the file names.
+  if (file && Find("database-url-file")) {
+    file->values.erase("halo.data_dir");
+  }
+  file_ = std::move(file);
 }
 
 std::string Settings::FindFile(std::span<const std::string_view> usual_files) const {

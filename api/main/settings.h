@@ -8,6 +8,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -17,6 +18,7 @@
 
 #include "api/dispatch/flag.h"
 #include "api/identity/options.h"
+#include "api/main/refusals.h"
 #include "projections/registry.h"
 
 namespace api {
@@ -36,11 +38,14 @@ struct ConfigFile {
   std::size_t stock_entities = 0;           // The first so many are the stock kinds.
   std::vector<IssuerOptions> issuers;       // `server.jwt.configs`
   std::vector<TenantDimension> dimensions;  // `server.tenant.dimensions`
+  std::set<std::string> refused_keys;       // Their values are missing above.
 };
 
 // Reads YAML text. Fails with kInvalidArgument, naming the line: not YAML, a key that is unknown
 // or there twice, a value of the wrong kind.
 absl::StatusOr<ConfigFile> ParseConfigFile(const std::string& text);
+// Does the same, but goes on after a refused key. Returns nothing if the text is not YAML.
+std::optional<ConfigFile> InspectConfigFile(const std::string& text, Refusals& refusals);
 
 // Where a file is looked for when none is named.
 std::span<const std::string_view> UsualConfigFiles();
@@ -74,6 +79,11 @@ class Settings {
   static absl::StatusOr<Settings> Load(std::map<std::string, std::string, std::less<>> flags,
                                        Environment environment,
                                        std::span<const std::string_view> usual_files = {});
+  // Does the same without checking the variables, and goes on after a refused key. If the file is
+  // unreadable or no YAML, the result has a path but no file.
+  static Settings Inspect(std::map<std::string, std::string, std::less<>> flags,
+                          Environment environment, std::span<const std::string_view> usual_files,
+                          Refusals& refusals);
 
   // By flag, or by key where there is no flag. Empty: nobody said anything.
   std::optional<Value> Find(std::string_view flag_or_key) const;
@@ -91,10 +101,14 @@ class Settings {
   const std::string& path() const { return path_; }
   bool has_file() const { return file_.has_value(); }
   const std::optional<ConfigFile>& file() const { return file_; }
+  bool IsRefused(const std::string& key) const {
+    return file_ && file_->refused_keys.contains(key);
+  }
   const std::vector<std::string>& without_effect() const { return without_effect_; }
 
  private:
   std::optional<Value> Find(const Setting& setting) const;
+  void ReadConfigFile(Refusals& refusals);
   std::string FindFile(std::span<const std::string_view> usual_files) const;
 
   std::map<std::string, std::string, std::less<>> flags_;

@@ -42,8 +42,9 @@ std::string WithServerPath(const std::string& document, const std::string& path_
 // Keeps the resource API's document and its page for the newest kinds. Thread-safe.
 class ResourceDocument {
  public:
-  ResourceDocument(const Host& host, std::string path_prefix)
+  ResourceDocument(const Host& host, std::string path_prefix, bool has_specs)
       : catalog_(host.kinds),
+        has_specs_(has_specs),
         is_served_(MayServeResources(host)),
         path_prefix_(std::move(path_prefix)) {}
 
@@ -53,7 +54,9 @@ class ResourceDocument {
     const engine::MutexLock lock(mutex_);
     if (std::exchange(kinds_, kinds) != kinds) {
       const Kinds& shown = is_served_ ? *kinds : catalog_.of_file();
-      const JsonObject document = OpenApiDocument(shown.registry, kVersion, shown.schemas);
+      const JsonObject document = has_specs_
+                                      ? OpenApiDocument(shown.registry, kVersion, shown.schemas)
+                                      : OpenApiDocument(shown.registry, kVersion);
       json_ = JsonResponse(200, WithServerPath(boost::json::serialize(document), path_prefix_));
       page_ = TextResponse(200, OpenApiPage(document));
       page_.content_type = "text/html; charset=utf-8";
@@ -65,6 +68,7 @@ class ResourceDocument {
 
  private:
   KindCatalog& catalog_;
+  const bool has_specs_;
   const bool is_served_;
   const std::string path_prefix_;
   engine::Mutex mutex_;
@@ -76,10 +80,17 @@ class ResourceDocument {
 }  // namespace
 
 void InstallOpenApi(Host& host, const std::string& path_prefix) {
-  auto& document = host.Keep<ResourceDocument>(host, path_prefix);
+  auto& typed = host.Keep<ResourceDocument>(host, path_prefix, /*has_specs=*/true);
+  // The schemas of specs are for those who may read resources.
+  const bool may_anybody_read = host.admission.is_open() && !host.admission.has_tenants();
+  auto& anonymous = may_anybody_read
+                        ? typed
+                        : host.Keep<ResourceDocument>(host, path_prefix, /*has_specs=*/false);
   auto& pool = host.Keep<Workers>(1, std::size_t{256});
   const auto read = [&](bool wants_page) {
-    const auto show = [&document, wants_page](const Call&, const LatestView& view) -> ReadAnswer {
+    const auto show = [&typed, &anonymous, wants_page](const Call& call,
+                                                       const LatestView& view) -> ReadAnswer {
+      ResourceDocument& document = call.caller.May(Access::kResources) ? typed : anonymous;
       return [&document, wants_page, view](const auto& /*gone*/) {
         return document.Get(*view.ptr(), wants_page);
       };
@@ -87,10 +98,12 @@ void InstallOpenApi(Host& host, const std::string& path_prefix) {
     // As a stream, it gives no cursor to a caller without a credential.
     return Read{.show = show, .is_stream = true, .pool = &pool};
   };
+  host.routes.Add({{Method::kGet, kApiPath, Access::kPublic, Immediate{ShowApi}}});
+  host.routes.AddWithOptionalCredential(
+      {Method::kGet, kOpenApiPath, Access::kPublic, read(/*wants_page=*/false)});
+  host.routes.AddWithOptionalCredential(
+      {Method::kGet, kOpenApiPagePath, Access::kPublic, read(/*wants_page=*/true)});
   host.routes.Add({
-      {Method::kGet, kApiPath, Access::kPublic, Immediate{ShowApi}},
-      {Method::kGet, kOpenApiPath, Access::kPublic, read(/*wants_page=*/false)},
-      {Method::kGet, kOpenApiPagePath, Access::kPublic, read(/*wants_page=*/true)},
       {Method::kGet, "/api/v1/openapi.json", Access::kPublic, Immediate{[path_prefix](const Call&) {
          return JsonResponse(200, WithServerPath(ControlPlaneJson(), path_prefix));
        }}},

@@ -17,6 +17,33 @@ namespace {
 // What a line shows of all headers together.
 constexpr std::size_t kMaxHeaderBytes = 4096;
 
+// Referer is not among them, because a URL can hold a token.
+constexpr std::string_view kHarmlessHeaders[] = {"Host",
+                                                 "User-Agent",
+                                                 "Accept",
+                                                 "Accept-Encoding",
+                                                 "Content-Length",
+                                                 "Content-Type",
+                                                 "Accept-Language",
+                                                 "Cache-Control",
+                                                 "Connection",
+                                                 "Content-Encoding",
+                                                 "Expect",
+                                                 "If-Match",
+                                                 "If-None-Match",
+                                                 "Origin",
+                                                 "Sec-Fetch-Site",
+                                                 "Traceparent",
+                                                 "Transfer-Encoding",
+                                                 "Via",
+                                                 "X-Forwarded-For",
+                                                 "X-Forwarded-Host",
+                                                 "X-Forwarded-Proto",
+                                                 "X-Halo-Subject",
+                                                 "X-Halo-Tenant",
+                                                 "X-Real-IP",
+                                                 "X-Request-Id"};
+
 engine::Severity SeverityOf(const Request& request, int status) {
   if (IsProbe(request)) {
     return engine::Severity::kDebug;
@@ -27,29 +54,12 @@ engine::Severity SeverityOf(const Request& request, int status) {
   return status == 401 || status == 403 ? engine::Severity::kWarning : engine::Severity::kInfo;
 }
 
-// Such a request has the path and the headers of another application, with secrets of any name.
-bool IsProxyCheck(const Request& request) {
-  return GUARD_AGAINST("access-log.proxy-check", request.path().starts_with(kProxyCheckPath));
-}
-
-std::vector<engine::LogField> FieldsOf(const Request& request) {
-  std::vector<engine::LogField> fields = {
-      {"request_id", request.id()},
-      {"method", request.method_name()},
-      {"path", PathToRecord(request)},
-      {"remote_addr", request.remote_address()},
-      {"user_agent", request.Header("User-Agent").value_or("")}};
-  if (const std::optional<TraceContext> trace = TraceOf(request)) {
-    fields.emplace_back("trace_id", trace->trace_id);
-    fields.emplace_back("span_id", trace->parent_id);
-  }
-  return fields;
-}
-
 }  // namespace
 
 std::string_view PathToRecord(const Request& request) {
-  return IsProxyCheck(request) ? kProxyCheckPath : request.path();
+  return GUARD_AGAINST("access-log.proxy-check", request.path().starts_with(kProxyCheckPath))
+             ? kProxyCheckPath
+             : request.path();
 }
 
 AccessLog::AccessLog(AccessLogOptions options, const engine::Clock& clock)
@@ -67,29 +77,36 @@ std::optional<int> AccessLog::SampleUnavailable() const {
   return ++unavailable_ <= kLinesEachSecond ? std::optional(0) : std::nullopt;
 }
 
-bool AccessLog::IsSecret(const HeaderField& field) const {
-  const std::string_view value = field.value;
-  const std::string_view scheme = value.substr(0, value.find(' '));
-  const auto is_name = [&field](const std::string& name) {
-    return EqualsIgnoreCase(name, field.name);
-  };
-  // A configured list may be older than the routes that read these two headers.
-  return !BearerToken(value).empty() || EqualsIgnoreCase(scheme, "Basic") ||
-         GUARD_AGAINST("access-log.gateway-token",
-                       is_name("X-Halo-Gateway-Token") || is_name("X-API-Key")) ||
-         std::ranges::any_of(options_.masked_headers, is_name);
+std::string_view AccessLog::ValueToLog(std::string_view name, std::string_view value) const {
+  const auto is_name = [name](std::string_view other) { return EqualsIgnoreCase(name, other); };
+  // The settings can name any header for an issuer's tokens.
+  const bool is_harmless = std::ranges::any_of(kHarmlessHeaders, is_name) &&
+                           std::ranges::none_of(options_.masked_headers, is_name) &&
+                           BearerToken(value).empty();
+  return !options_.is_masked || GUARD("access-log.credentials", is_harmless) ? value
+                                                                             : engine::kRedacted;
+}
+
+std::vector<engine::LogField> AccessLog::FieldsOf(const Request& request) const {
+  std::vector<engine::LogField> fields = {
+      {"request_id", request.id()},
+      {"method", request.method_name()},
+      {"path", PathToRecord(request)},
+      {"remote_addr", request.remote_address()},
+      {"user_agent", ValueToLog("User-Agent", request.Header("User-Agent").value_or(""))}};
+  if (const std::optional<TraceContext> trace = TraceOf(request)) {
+    fields.emplace_back("trace_id", trace->trace_id);
+    fields.emplace_back("span_id", trace->parent_id);
+  }
+  return fields;
 }
 
 std::string AccessLog::HeadersOf(const Request& request) const {
   std::string text;
   for (const HeaderField& field : request.headers()) {
-    const bool is_foreign =
-        IsProxyCheck(request) && !EqualsIgnoreCase(field.name, "X-Halo-Subject");
-    const bool is_masked =
-        options_.is_masked && (is_foreign || GUARD("access-log.credentials", IsSecret(field)));
     text += text.empty() ? "" : ", ";
     text += field.name + ": ";
-    text += is_masked ? engine::kRedacted : std::string_view(field.value);
+    text += ValueToLog(field.name, field.value);
     if (text.size() > kMaxHeaderBytes) {
       text.resize(kMaxHeaderBytes);
       return text + " ...";

@@ -1,7 +1,8 @@
 // The access log: a line when a request arrives and one when it was answered.
 //
 // Of the target only the path is logged: search terms never get there. Headers are in the first
-// line, in their order, those that carry credentials as `***REDACTED***`.
+// line, in their order. A proxy can put a credential into a header of any name, so only a fixed
+// list of headers have their values, and the others have `***REDACTED***`.
 
 #pragma once
 
@@ -11,16 +12,15 @@
 
 #include "api/http/request.h"
 #include "engine/base/clock.h"
+#include "engine/base/logging.h"
 #include "engine/base/mutex.h"
 
 namespace api {
 
 struct AccessLogOptions {
   bool is_masked = true;
-  // Names of headers whose values are masked, whatever the case. A value that begins with `Bearer`
-  // or `Basic` is masked under every name: an issuer's tokens may come in any header.
-  std::vector<std::string> masked_headers = {"Authorization", "X-API-Key", "Cookie", "X-Auth-Token",
-                                             "X-Forwarded-Authorization"};
+  // These headers are masked even if they are on the fixed list. Their case does not matter.
+  std::vector<std::string> masked_headers = {};
 };
 
 // Returns the path for logs and spans. That of a proxy's check is cut before the application's
@@ -37,7 +37,8 @@ class AccessLog {
   void Answered(const Request& request, int status, double seconds) const;
 
  private:
-  bool IsSecret(const HeaderField& field) const;
+  std::string_view ValueToLog(std::string_view name, std::string_view value) const;
+  std::vector<engine::LogField> FieldsOf(const Request& request) const;
   std::string HeadersOf(const Request& request) const;
   // Returns nothing if a 503 gets no line, and otherwise how many before it got none.
   std::optional<int> SampleUnavailable() const;

@@ -2,10 +2,8 @@
 
 #include <filesystem>
 
-#include "api/common/text_file.h"
 #include "api/control/shared/limiter.h"
 #include "api/server/token_file.h"
-#include "engine/base/status_message.h"
 #include "engine/runtime/ticker.h"
 
 namespace api {
@@ -23,13 +21,10 @@ Denial ChargeOperatorGuess(Limiter& limiter, const Call& call, Response refusal)
 
 std::vector<Flag> CredentialsCapability::Flags() {
   const auto read_tokens = [this](const std::string& path) -> absl::Status {
-    ASSIGN_OR_RETURN(const std::string text, ReadTextFile(path));
-    auto parsed = AdminTokens::Parse(text);
-    if (!parsed.ok()) {
-      return absl::FailedPreconditionError(path + ": " + engine::MessageOf(parsed.status()));
-    }
-    tokens = *std::move(parsed);
+    ASSIGN_OR_RETURN(tokens, ReadOperatorTokens(path));
     token_file = path;
+    std::error_code error;
+    is_token_file_watched = std::filesystem::is_regular_file(path, error);
     return absl::OkStatus();
   };
   return {{{"admin-token-file", "", "halo.admin_token_file", "FILE",
@@ -40,8 +35,7 @@ std::vector<Flag> CredentialsCapability::Flags() {
 void CredentialsCapability::Install(Host& host, Limiter& limiter) const {
   host.admission.LimitGuesses(std::bind_front(ChargeOperatorGuess, std::ref(limiter)));
   host.admission.SetTokens(tokens);
-  // A pipe can be read only once.
-  if (std::error_code error; std::filesystem::is_regular_file(token_file, error)) {
+  if (is_token_file_watched) {
     auto reload = [&admission = host.admission, file = TokenFileWatcher(token_file)]() mutable {
       if (std::optional<AdminTokens> changed = file.Poll()) {
         admission.SetTokens(*std::move(changed));
@@ -49,13 +43,9 @@ void CredentialsCapability::Install(Host& host, Limiter& limiter) const {
     };
     host.Keep<Ticker>("token-file", std::chrono::milliseconds(200), std::move(reload));
   }
-  const auto without_audience =
-      std::ranges::count(host.authenticator.options().issuers, "", &IssuerOptions::audience);
-  host.metrics.emplace_back([this, without_audience](Samples& samples) {
+  host.metrics.emplace_back([this](Samples& samples) {
     samples.Gauge("halo_resources_open", "1 if other machines need no credential for resources.",
                   are_resources_open);
-    samples.Gauge("halo_issuers_without_audience",
-                  "Issuers whose tokens for any application are accepted.", without_audience);
   });
   if (host.authenticator.enabled()) {
     host.metrics.emplace_back([&issuers = host.authenticator](Samples& samples) {

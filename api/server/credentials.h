@@ -12,8 +12,9 @@ class Limiter;
 
 struct CredentialsCapability {
   AdminTokens tokens;
-  // Changes of this file replace `tokens`; empty: they never change.
   std::string token_file;
+  // Whether changes of that file replace `tokens`. A pipe can be read only once.
+  bool is_token_file_watched = false;
   // Whether other machines can use resources without a credential. A metric tells `halo doctor`.
   bool are_resources_open = false;
 

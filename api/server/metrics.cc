@@ -170,11 +170,18 @@ void Metrics::Forget(Method method, std::string_view route_label) {
   });
 }
 
-std::string Metrics::Text() const {
+std::string Metrics::Text(bool names_tenants) const {
   const std::string requests = prometheus::TextSerializer().Serialize(impl_->registry.Collect());
   Samples samples;
   for (const auto& source : impl_->sources) {
     source(samples);
+  }
+  if (!names_tenants) {
+    std::erase_if(samples, [](const Sample& sample) {
+      return std::ranges::any_of(sample.labels, [](const auto& label) {
+        return label.first == "tenant" && !label.second.empty();
+      });
+    });
   }
   return requests + PrometheusText(std::move(samples));
 }

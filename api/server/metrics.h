@@ -39,7 +39,8 @@ class Metrics {
   // Drops the series of a route that has been removed. Call it from the thread that observes.
   void Forget(Method method, std::string_view route_label);
 
-  std::string Text() const;
+  // Without `names_tenants`, it leaves out each series whose label `tenant` has a value.
+  std::string Text(bool names_tenants = true) const;
 
  private:
   struct Impl;

@@ -6,6 +6,7 @@
 #include "api/common/replica_name.h"
 #include "api/control/budgets/capability.h"
 #include "api/control/enforcement/capability.h"
+#include "api/dispatch/authorization.h"
 #include "api/dispatch/kind_catalog.h"
 #include "api/http/path_prefix.h"
 #include "api/http/scim_error.h"
@@ -17,6 +18,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "projections/all.h"
 
 namespace api {
@@ -72,9 +74,6 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(engine::Engine& engine,
 }
 
 absl::StatusOr<std::unique_ptr<Server>> Server::Listen(ServerOptions options) {
-  if (options.of<ResourcesCapability>().max_tenant_bytes > 0 && !options.identity.tenant.enabled) {
-    return absl::InvalidArgumentError("--max-tenant-bytes needs server.tenant.enabled");
-  }
   options.transport.path_prefix = PathPrefixOf(options.of<PortalCapability>().portal.base_url);
   // An identity provider sends a whole group in one body, at up to 200 bytes a member.
   // A gateway repeats a user's groups in each record, and never splits a batch that was refused.
@@ -131,6 +130,7 @@ absl::Status Server::Serve(engine::Engine& engine) {
                                        projections::AuditProjections(), store));
   // No background work may change a store that is then refused.
   RETURN_IF_ERROR(options_.of<ControlCapability>().CheckHead(store_->journal()));
+  RETURN_IF_ERROR(CheckStoredTenants(options_.identity.tenant, *store_->main().Last()));
   const int long_workers = std::max(1, options_.workers / 2);
   workers_ = std::make_unique<Workers>(std::max(1, options_.workers - long_workers),
                                        options_.transport.max_queue, long_workers);
@@ -195,20 +195,25 @@ void Server::SetUpRouters() {
 }
 
 void Server::AddProbesAndMetrics() {
+  const auto state = [this] {
+    const absl::Status tenants = CheckStoredTenants(admission_->tenants(), *store_->main().Last());
+    return tenants.ok() ? readiness_->Get()
+                        : Readiness::State{"not_ready", engine::MessageOf(tenants)};
+  };
   for (Router* router : {&router_, &metrics_router_, &health_router_}) {
     AddHealthRoutes(
-        *router, [this](const Readiness::Callback& done) { done(readiness_->Get()); },
+        *router, [state](const Readiness::Callback& done) { done(state()); },
         [this](const Readiness::Callback& done) { readiness_->CheckReads(done); },
         options_.backend_facts, policy_);
   }
   AddMetricsRoute(metrics_router_, metrics_);
   if (options_.metrics_on_main) {
-    AddMetricsRoute(router_, metrics_);
+    AddMainMetricsRoute(*dispatcher_, *admission_, metrics_);
   }
-  metrics_.AddSource([this](Samples& samples) {
+  metrics_.AddSource([this, state](Samples& samples) {
     AddProcess(samples);
     AddIdleCounters(samples);
-    AddReadiness(readiness_->Get(), policy_, samples);
+    AddReadiness(state(), policy_, samples);
     AddStore(*host_, samples);
     AddTransport(transport_.stats(), samples);
     dispatcher_->parking().AddSamples(samples);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/common/json.h"
+#include "api/identity/bearer.h"
 #include "api/policy/policy.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
@@ -66,6 +67,18 @@ void AddReadinessRoute(Router& router, const char* path, ReadinessCheck check, B
   router.Handle(Method::kGet, path, handle, {.never_refused = true});
 }
 
+Response MetricsResponse(const Metrics& metrics, bool names_tenants) {
+  Response response = TextResponse(200, metrics.Text(names_tenants));
+  response.content_type = "text/plain; version=0.0.4; charset=utf-8";
+  return response;
+}
+
+Handler MetricsHandler(const Metrics& metrics, bool names_tenants) {
+  return [&metrics, names_tenants](const RequestPtr&, Responder responder) {
+    responder.Answer(MetricsResponse(metrics, names_tenants));
+  };
+}
+
 }  // namespace
 
 void AddHealthRoutes(Router& router, ReadinessCheck readiness, ReadinessCheck reads,
@@ -112,13 +125,25 @@ void AddReadiness(const Readiness::State& state, policy::Source* source, Samples
 }
 
 void AddMetricsRoute(Router& router, const Metrics& metrics) {
-  router.Handle(Method::kGet, "/metrics",
-                [&metrics](const RequestPtr&, Responder responder) {
-                  Response response = TextResponse(200, metrics.Text());
-                  response.content_type = "text/plain; version=0.0.4; charset=utf-8";
-                  responder.Answer(std::move(response));
-                },
+  router.Handle(Method::kGet, "/metrics", MetricsHandler(metrics, /*names_tenants=*/true),
                 {.never_refused = true});
+}
+
+void AddMainMetricsRoute(Dispatcher& routes, const Admission& admission, const Metrics& metrics) {
+  const auto show = [&metrics](const Call& call) {
+    return MetricsResponse(metrics, call.caller.May(Access::kRead));
+  };
+  const Handler for_others =
+      routes.WithOptionalCredential({Method::kGet, "/metrics", Access::kPublic, Immediate{show}},
+                                    MetricsHandler(metrics, /*names_tenants=*/false));
+  // An operator's scrape takes no place among the waiting requests, so it can show who fills them.
+  const auto handle = [&admission, &metrics, for_others](RequestPtr request, Responder responder) {
+    if (admission.IsOperatorToken(BearerToken(request->Header("Authorization").value_or("")))) {
+      return responder.Answer(MetricsResponse(metrics, /*names_tenants=*/true));
+    }
+    for_others(std::move(request), std::move(responder));
+  };
+  routes.router().Handle(Method::kGet, "/metrics", handle, {.never_refused = true});
 }
 
 }  // namespace api

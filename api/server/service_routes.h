@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/dispatch/dispatcher.h"
 #include "api/dispatch/readiness.h"
 #include "api/http/router.h"
 #include "api/http/transport.h"
@@ -17,7 +18,7 @@
 namespace api {
 
 // All arguments must outlive the router's use. These routes are served however many requests are
-// parked, and only /readyz/reads waits for the store.
+// parked. Only /readyz/reads and a scrape with a stored credential wait for the store.
 
 // Settings of the store that promises rest on, by name, as it was last seen. Empty: nothing to say.
 using BackendFacts = std::function<std::vector<std::pair<std::string, std::string>>()>;
@@ -40,7 +41,9 @@ EarlyHandler StartupHandler(const std::function<bool()>& is_away,
 // Adds the gauge `halo_ready`, which agrees with /readyz. `source` may be null.
 void AddReadiness(const Readiness::State& state, policy::Source* source, Samples& samples);
 
-// GET /metrics.
+// GET /metrics, on a listener of its own.
 void AddMetricsRoute(Router& router, const Metrics& metrics);
+// GET /metrics beside the API. It names tenants only to a caller with the permission `read`.
+void AddMainMetricsRoute(Dispatcher& routes, const Admission& admission, const Metrics& metrics);
 
 }  // namespace api

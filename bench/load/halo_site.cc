@@ -13,7 +13,7 @@
 namespace bench {
 namespace {
 
-constexpr char kOperatorToken[] = "0123456789abcdef0123456789abcdef";
+constexpr char kOperatorToken[] = "4be07d19c3a85f62e9170cb4d8a36f25";
 
 }  // namespace
 
@@ -39,7 +39,10 @@ HaloSite::HaloSite(HaloSiteOptions options, const support::PostgresCluster& post
     AddFileFlag("config",
                 "server: {jwt: {enabled: false}, tenant: {enabled: true, system_header: X-System,"
                 " dimensions: [{header: X-Team, key: team, required: true}]}}\n");
+    flags_.emplace_back("--trusted-proxy-cidrs=127.0.0.1");
     target_.headers = {{"X-Team", options_.team}};
+  } else {
+    flags_.emplace_back("--server-jwt-enabled=false");
   }
 }
 

@@ -41,8 +41,13 @@ HttpHeaders Bearer(const std::string& token) {
   return {{"Authorization", "Bearer " + token}};
 }
 
+// The server refuses a short token.
+std::string OperatorToken(const std::string& user) {
+  return engine::ToHex(user.find('@') == std::string::npos ? user + "@operators.example" : user);
+}
+
 HttpHeaders As(const std::string& user) {
-  return Bearer(engine::ToHex(user));
+  return Bearer(OperatorToken(user));
 }
 
 std::string SessionValue(const std::string& user, const std::vector<std::string>& groups) {
@@ -160,7 +165,7 @@ Replica Plane::StartAnother(const std::vector<std::string>& env) {
   // HaloServer completes the last line of the token file.
   std::string operators;
   for (const std::string& user : users) {
-    operators += user + ":" + engine::ToHex(user) + "\n";
+    operators += user + ":" + OperatorToken(user) + "\n";
   }
   return {Must(support::HaloServer::Start(*store, args, operators + "ops",
                                           support::Program("halo-server"), env))};

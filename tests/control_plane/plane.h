@@ -43,6 +43,7 @@ bool Eventually(const std::function<bool()>& condition);
 
 HttpHeaders Bearer(const std::string& token);
 // The operator's token of one of Plane::users.
+std::string OperatorToken(const std::string& user);
 HttpHeaders As(const std::string& user);
 // A session that begins now, sealed as Halos does. halos.yaml gives roles to the groups.
 std::string SessionValue(const std::string& user, const std::vector<std::string>& groups = {});

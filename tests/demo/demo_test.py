@@ -16,7 +16,7 @@ import urllib.error
 import urllib.request
 
 DEMO = pathlib.Path(__file__).resolve().parents[2] / "tools/demo/demo.py"
-TOKEN = "0123456789abcdef" * 2
+TOKEN = "4be07d19c3a85f62e9170cb4d8a36f25"
 CLUSTERS = "/api/hyperfleet/v1/clusters"
 
 

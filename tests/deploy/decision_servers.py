@@ -120,6 +120,7 @@ class Server:
                  "portal-config": "portal.json", "admin-token-file": "operator",
                  "gateway-token-file": "gateway", "scim-token-sha256-file": "scim",
                  "workload-key-file": "workload.pem", "killswitch-key-file": "kill.pem",
+                 "trusted-proxy-cidrs": "127.0.0.1", "gateway-trust-subject": "true",
                  **dict.fromkeys(["listen", "metrics-listen", "health-listen"], "127.0.0.1:0"),
                  **(more or {})}
         inherited = {name: value for name, value in os.environ.items()

@@ -14,7 +14,7 @@ class InstallTest(unittest.TestCase):
 
     def test_server_answers_the_readme_examples(self):
         tokens = SCRATCH / "tokens"
-        tokens.write_text("operator:0123456789abcdef0123456789abcdef\n")
+        tokens.write_text("operator:4be07d19c3a85f62e9170cb4d8a36f25\n")
         with serving(self.server, "serve", "--admin-token-file", tokens) as shell:
             try_readme(shell, tokens)
 

@@ -32,7 +32,7 @@ from machine import until  # noqa: E402
 from release import releases  # noqa: E402
 
 ALICE = "alice@example.com"
-TOKEN = "0123456789abcdef0123456789abcdef"
+TOKEN = "4be07d19c3a85f62e9170cb4d8a36f25"
 
 ROLLOUT = """\
 apiVersion: halos.dev/v1

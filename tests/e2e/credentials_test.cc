@@ -20,8 +20,10 @@ constexpr char kClaimTenants[] = R"(
 )";
 
 HttpHeaders SignedBy(const TokenKey& key, const std::string& claims = R"("sub":"ann")") {
-  const std::string payload = absl::StrFormat(
-      R"({"iss":"https://issuer.example","exp":4102444800,"email":"ann@x.example",%s})", claims);
+  const std::string payload =
+      absl::StrFormat(R"({"iss":"https://issuer.example","aud":"halo","exp":4102444800,)"
+                      R"("email":"ann@x.example",%s})",
+                      claims);
   return {{"Authorization", "Bearer " + key.Token(payload)}};
 }
 
@@ -34,7 +36,8 @@ class CredentialsTest : public DeploymentTest {
  protected:
   absl::Status StartWithIssuer(const std::string& keys, const std::string& more = "") {
     const std::string yaml = absl::StrFormat(
-        "server:\n  jwt: {configs: [{issuer_url: 'https://issuer.example', %s}]}%s", keys, more);
+        "server:\n  jwt: {configs: [{issuer_url: 'https://issuer.example', audience: halo, %s}]}%s",
+        keys, more);
     return Start({"--config", Write("config.yaml", yaml)});
   }
   absl::Status StartWithClaims() {
@@ -47,10 +50,10 @@ class CredentialsTest : public DeploymentTest {
 };
 
 TEST_F(CredentialsTest, TheBearerSchemeMayHaveAnyCaseAndSpacing) {
-  ASSERT_OK(Start({"--admin-token-file", Write("tokens", "ops:secret\n")}));
+  ASSERT_OK(Start({"--admin-token-file", Write("tokens", "ops:the-secret-of-ops\n")}));
   int number = 0;
-  for (const char* value : {"bearer secret", "BEARER  secret", "Bearer\tsecret"}) {
-    const HttpHeaders headers = {{"authorization", value}};
+  for (const std::string scheme : {"bearer ", "BEARER  ", "Bearer\t"}) {
+    const HttpHeaders headers = {{"authorization", scheme + "the-secret-of-ops"}};
     EXPECT_EQ(Get("/api/v1/killswitch", headers).status, 200);
     const HttpResponse made = Call(NewCluster(absl::StrFormat("new%d", ++number), headers));
     EXPECT_EQ(StringMember(made.body, "created_by"), "ops");
@@ -58,11 +61,12 @@ TEST_F(CredentialsTest, TheBearerSchemeMayHaveAnyCaseAndSpacing) {
 }
 
 TEST_F(CredentialsTest, TheTokenFileIsReadAsMeantAndReloaded) {
-  ASSERT_OK(Start({"--admin-token-file", Write("tokens", "\xEF\xBB\xBFops: first\r\n")}));
-  const HttpHeaders first = {{"Authorization", "Bearer first"}};
-  const HttpHeaders second = {{"Authorization", "Bearer second"}};
+  ASSERT_OK(Start(
+      {"--admin-token-file", Write("tokens", "\xEF\xBB\xBFops: the-first-of-two-tokens\r\n")}));
+  const HttpHeaders first = {{"Authorization", "Bearer the-first-of-two-tokens"}};
+  const HttpHeaders second = {{"Authorization", "Bearer the-second-of-two-tokens"}};
   ASSERT_EQ(StringMember(Call(NewCluster("one", first)).body, "created_by"), "ops");
-  Write("tokens", "ann:second\n");
+  Write("tokens", "ann:the-second-of-two-tokens\n");
   EXPECT_TRUE(
       support::WaitFor([&] { return Get("/api/v1/audit", second).status == 200; }, Patience()));
   // The wait may have used up this address's failed attempts.

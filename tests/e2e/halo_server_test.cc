@@ -92,7 +92,7 @@ TEST(HaloServerTest, WrongUseIsTwo) {
 }
 
 // Case 96.
-TEST(HaloServerTest, WhatItWillNotServeIsOne) {
+TEST(HaloServerTest, ABadSettingIsTwoAndAMissingFileIsOne) {
   const std::string open = "server: {jwt: {enabled: false}}\n";
   ASSERT_OK_AND_ASSIGN(const auto directory, PrivateDirectory::Make());
   ASSERT_OK_AND_ASSIGN(const std::string unknown,
@@ -109,15 +109,15 @@ TEST(HaloServerTest, WhatItWillNotServeIsOne) {
           "orphan.yaml",
           open + "entities: [{kind: A, plural: as, parent_kind: Nobody, on_parent_delete: "
                  "cascade}]\n"));
-  for (const std::vector<std::string>& wrong :
-       {std::vector<std::string>{"serve", "--memory", "--listen", "0.0.0.0:0"},
-        {"serve", "--memory", "--config", twice},
-        {"serve", "--memory", "--config", orphan},
-        {"serve", "--memory", "--config", unknown},
-        {"serve", "--memory", "--config", jwt},
-        {"serve", "--memory", "--config", "/nowhere.yaml"},
-        {"serve", "--memory", "--admin-token-file", "/nowhere"}}) {
-    const Finished finished = RunServer(wrong);
+  // systemd restarts the server after 1, and not after 2.
+  for (const std::string& config : {twice, orphan, unknown, jwt}) {
+    const Finished finished = RunServer({"serve", "--memory", "--config", config});
+    EXPECT_EQ(finished.exit.code, 2) << finished.err;
+    EXPECT_THAT(finished.err, StartsWith("error: "));
+  }
+  EXPECT_EQ(RunServer({"migrate", "--config", unknown}).exit.code, 2);
+  for (const char* flag : {"--config", "--admin-token-file"}) {
+    const Finished finished = RunServer({"serve", "--memory", flag, "/nowhere"});
     EXPECT_EQ(finished.exit.code, 1) << finished.err;
     EXPECT_THAT(finished.err, StartsWith("error: "));
   }
@@ -129,7 +129,7 @@ TEST(HaloServerTest, AMisspeltVariableIsNamed) {
       support::RunProcess({.argv = {support::Program("halo-server"), "serve", "--memory"},
                            .env = {"HALO_LISTNE=127.0.0.1:0"}},
                           Soon()));
-  EXPECT_EQ(finished.exit.code, 1);
+  EXPECT_EQ(finished.exit.code, 2);
   EXPECT_THAT(finished.err, HasSubstr("did you mean HALO_LISTEN?"));
 }
 
@@ -292,10 +292,11 @@ TEST(HaloServerTest, ALostDatabaseIsToldAndFoundAgain) {
   ASSERT_OK_AND_ASSIGN(const std::string database, cluster->CreateDatabase("lost"));
   ASSERT_OK_AND_ASSIGN(const auto directory, PrivateDirectory::Make());
   ASSERT_OK_AND_ASSIGN(const std::string file, directory->Write("url", database));
-  ASSERT_OK_AND_ASSIGN(const auto server, support::Process::Start(
-                                              {.argv = {support::Program("halo-server"), "serve",
-                                                        "--listen", "127.0.0.1:0", "--auto-migrate",
-                                                        "--database-url-file", file}}));
+  ASSERT_OK_AND_ASSIGN(
+      const auto server,
+      support::Process::Start(
+          {.argv = {support::Program("halo-server"), "serve", "--listen", "127.0.0.1:0",
+                    "--auto-migrate", "--server-jwt-enabled=false", "--database-url-file", file}}));
   ASSERT_OK_AND_ASSIGN(const std::string line, server->WaitForLine("listening on ", Soon()));
   const std::string url = line.substr(line.find("http"));
   EXPECT_EQ(WaitForStatus(url, "/readyz", 200).status, 200);

@@ -26,6 +26,7 @@ TEST_F(LifecycleTest, ProbesAreAnsweredWhileTheDatabaseIsAwayAtTheStart) {
                                            "serve",
                                            "--listen=127.0.0.1:0",
                                            "--health-listen=127.0.0.1:0",
+                                           "--server-jwt-enabled=false",
                                            "--database-url-file=" + url_file,
                                            "--database-connect-attempts=10000",
                                            "--database-connect-interval=20ms"};

@@ -90,8 +90,9 @@ TEST(ReadmeTest, ThreeThingsToTryPrintWhatItSays) {
   const std::vector<Example> examples = ReadExamples();
   ASSERT_EQ(examples.size(), 3U);
   ASSERT_OK_AND_ASSIGN(const auto store, support::TestStore::OnFiles());
-  ASSERT_OK_AND_ASSIGN(const auto server,
-                       support::HaloServer::Start(*store, {}, /*operator_name=*/"operator"));
+  ASSERT_OK_AND_ASSIGN(
+      const auto server,
+      support::HaloServer::Start(*store, {"--server-jwt-enabled"}, /*operator_name=*/"operator"));
   const std::string& home = store->directory().path();
   std::filesystem::create_directory(home + "/.halo");
   std::filesystem::copy_file(home + "/admins", home + "/.halo/admin-tokens");

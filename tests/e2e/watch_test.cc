@@ -195,7 +195,7 @@ TEST_F(WatchE2eTest, ATenantIsShownItsOwnWhileTheServerDies) {
                        "    enabled: true\n"
                        "    system_header: X-HyperFleet-System\n"
                        "    dimensions: [{header: X-HyperFleet-Org, key: org, required: true}]\n"));
-  ASSERT_NO_FATAL_FAILURE(Start({"--config", config}));
+  ASSERT_NO_FATAL_FAILURE(Start({"--config", config, "--trusted-proxy-cidrs", "127.0.0.1"}));
   const std::map<std::string, HttpHeaders> tenants = {{"acme", {{"X-HyperFleet-Org", "acme"}}},
                                                       {"other", {{"X-HyperFleet-Org", "other"}}}};
   std::map<std::string, std::unique_ptr<Watcher>> watchers;

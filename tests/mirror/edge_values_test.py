@@ -79,6 +79,7 @@ class EdgeValuesTest(MirrorCase):
                               "message": {"expression": json.dumps(text)}}}
                               for name, text in (("Odd", NUL), ("Empty", ""), ("Lone", "\0"))]}]}))
         server = Server(self.cleanup, self.import_halos(HALOS_WITH_NUL), f"--config={config}",
+                        "--trusted-proxy-cidrs=127.0.0.1",
                         f"--mirror-url-file={self.mirror.file}")
         caller = {"Authorization": f"Bearer {TOKEN}", "X-Org": "one"}
         job = server.call("POST", f"{API}/jobs", {"kind": "Job", "name": "j", "spec": {}}, caller)

@@ -24,7 +24,7 @@ __all__ = ["Folder", "PRIMARY", "Postgres", "ROOT", "STANDBY", "add_portal", "re
            "scratch", "session", "until"]
 
 SERVER, HALO = os.environ.get("HALO_TEST_PROGRAMS", ":").split(":")
-TOKENS = {"operator": "a" * 64, "colleague": "c" * 64}
+TOKENS = {name: os.urandom(32).hex() for name in ("operator", "colleague")}
 
 
 def run(*command: Word) -> str:

@@ -195,7 +195,7 @@ class ExportsTest(unittest.TestCase):
         (machine.etc / "audit.json").write_text(json.dumps(
             {"export": {"sinks": [{"name": "siem", "type": "webhook", "url": receiver.url}]}}))
         (machine.etc / "config.yaml").write_text(json.dumps({"server": {"jwt": {"configs": [
-            {"issuer_url": receiver.url, "jwk_cert_url": receiver.url}]}}}))
+            {"issuer_url": receiver.url, "jwk_cert_url": receiver.url, "audience": "halo"}]}}}))
         (machine.etc / "mirror-url").write_text(f"postgres://postgres@{PRIMARY}:{postgres.port}")
         machine.configure(
             HALO_CONTROLLER="true", HALO_CLICKHOUSE_URL=receiver.url,

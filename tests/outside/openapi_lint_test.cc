@@ -35,6 +35,7 @@ server:
     enabled: true
     system_header: X-HyperFleet-System
     dimensions: [{header: X-HyperFleet-Org, key: org, required: true}]
+halo: {trusted_proxy_cidrs: [127.0.0.1]}
 entities:
 - kind: Region
   plural: regions
@@ -96,7 +97,7 @@ class OpenApiLintTest : public testing::Test {
     if (!server.ok()) {
       return "";
     }
-    const auto answer = HttpClient((*server)->url()).Get(path);
+    const auto answer = HttpClient((*server)->url()).Get(path, HaloServer::Admin());
     EXPECT_OK(answer);
     EXPECT_OK((*server)->Stop());
     return answer.ok() ? answer->body : "";

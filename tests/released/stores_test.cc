@@ -1,5 +1,8 @@
 // Today's programs open the stores of every release (README.md).
 
+#include "api/control/people/cookie.h"
+#include "api/identity/bearer.h"
+#include "engine/base/sha256.h"
 #include "tests/released/fixture.h"
 #include "tests/released/journal_rows.h"
 
@@ -11,7 +14,7 @@ TEST_P(ReleasedStoreTest, AnswersAndReplaysAsItsReleaseDid) {
   ASSERT_NO_FATAL_FAILURE(Start());
   ASSERT_FALSE(answers_.as_object().empty());
   ExpectKept(answers_, ReadRecordedPaths(), "");
-  // Resources need a credential where baseURL is https, as it is in every recorded configuration.
+  // The harness opens the resources of a server that has no recorded configuration.
   for (const auto& recorded : answers_.as_object()) {
     if (recorded.key().starts_with("/api/hyperfleet/")) {
       ASSERT_OK_AND_ASSIGN(const auto anonymous, Send({"GET", recorded.key()}));
@@ -108,12 +111,34 @@ class ReleasedCredentialsTest : public ReleasedStoreTest {
     }
   }
 
+  // The recordings' operator had a token that is now refused as weak. This gives a header the token
+  // that replaces it, and binds the operator's session to that token.
+  std::string WithStrongToken(const std::string& value) const {
+    constexpr std::string_view kWeak = "0123456789abcdef0123456789abcdef";
+    constexpr std::string_view kSession = "halo_session=";
+    const std::string strong = HaloServer::Admin().front().second;
+    if (!value.starts_with(kSession)) {
+      return value.ends_with(kWeak) ? strong : value;
+    }
+    const std::string key(api::ViewOf(expected_.at("config").at("session-key")));
+    const auto mark_of = [&key](std::string_view token) {
+      return api::CookieMac(key, "operator " + engine::Sha256Of(token)).substr(0, 22);
+    };
+    auto session = api::OpenCookie(value.substr(kSession.size()), key, engine::Timestamp());
+    if (!session || session->operator_mark != mark_of(kWeak)) {
+      return value;
+    }
+    session->operator_mark = mark_of(api::BearerToken(strong));
+    return std::string(kSession) + api::SealCookie(*session, key);
+  }
+
   void ExpectRecordedAnswer(const std::string& name) {
     const api::JsonObject& recorded = expected_.at(original_ + "_requests").at(name).as_object();
     const auto text = [&](const char* key) { return std::string(recorded.at(key).as_string()); };
     support::HttpRequest request{text("method"), text("path"), text("body")};
     for (const auto& header : recorded.at("headers").as_object()) {
-      request.headers.emplace_back(header.key(), api::ViewOf(header.value()));
+      request.headers.emplace_back(header.key(),
+                                   WithStrongToken(std::string(api::ViewOf(header.value()))));
     }
     ASSERT_OK_AND_ASSIGN(const auto response, Send(request));
     EXPECT_EQ(response.status, recorded.at("status").as_int64())

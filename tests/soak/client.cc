@@ -410,7 +410,8 @@ void Client::ChangeSessions() {
     const model::Mark mark = ++shared_.last_mark;
     const Exchange login =
         Run(model::LogIn(user, mark), home_,
-            {"POST", "/auth/token", R"({"token":")" + engine::ToHex(user) + "\"}"}, Kind::kWrite);
+            {"POST", "/auth/token", R"({"token":")" + plane::OperatorToken(user) + "\"}"},
+            Kind::kWrite);
     const engine::MutexLock lock(shared_.mutex);
     if (login.succeeded()) {
       shared_.sessions.push_back({user, mark, plane::CookieOf(login.answer)});

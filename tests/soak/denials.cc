@@ -65,8 +65,8 @@ std::vector<Denials::Subject> Denials::Make(int first, int each) const {
   for (int i = first; i < first + each; ++i) {
     const std::string name = Numbered("spare", i);
     const plane::Device device = Enroll();
-    const plane::Answer login =
-        site_.Insist(0, {"POST", "/auth/token", R"({"token":")" + engine::ToHex(name) + "\"}"});
+    const plane::Answer login = site_.Insist(
+        0, {"POST", "/auth/token", R"({"token":")" + plane::OperatorToken(name) + "\"}"});
     subjects.insert(
         subjects.end(),
         {{{kKillAction, name}, "/api/v1/toggles/" + name + "/kill", plane::As("operator")},

@@ -12,7 +12,7 @@
 namespace support {
 namespace {
 
-constexpr char kToken[] = "0123456789abcdef0123456789abcdef";
+constexpr char kToken[] = "4be07d19c3a85f62e9170cb4d8a36f25";
 constexpr char kRole[] = "halo_app";
 
 engine::Deadline StartDeadline() {
@@ -42,6 +42,11 @@ absl::Status MakeStoreForKeys(const TestStore& store, const std::vector<std::str
   return RunToSuccess(
       {.argv = {Program("halo-server"), "migrate", "--new-store", "--data-dir", store.data_dir()}},
       StartDeadline());
+}
+
+bool IsAboutCallers(const std::string& flag) {
+  return flag.starts_with("--config") || flag.starts_with("--portal-config") ||
+         flag.starts_with("--server-jwt-enabled") || flag.starts_with("--trusted-proxy-cidrs");
 }
 
 // Never destroyed, because a static store may end after it would.
@@ -126,6 +131,9 @@ absl::StatusOr<std::unique_ptr<HaloServer>> HaloServer::Start(const TestStore& s
       "--log-level", "warn",  "--admin-token-file", admins};
   argv.insert(argv.end(), store.flags().begin(), store.flags().end());
   argv.insert(argv.end(), more.begin(), more.end());
+  if (std::ranges::none_of(more, IsAboutCallers)) {
+    argv.emplace_back("--server-jwt-enabled=false");
+  }
   // Older builds, which some tests run, ignore this variable but would refuse the flag.
   std::vector<std::string> variables = env;
   variables.emplace_back("HYPERFLEET_HEALTH_SHUTDOWN_DELAY=0");

@@ -80,6 +80,8 @@ class HaloServer {
  public:
   // Blocks until it says where it listens. `more` are further flags. Admin() is the operator of
   // this name. `program` is the path of another build of the server. `env` is as of a Process.
+  // Resources need no credential, unless `more` has --config, --portal-config,
+  // --server-jwt-enabled or --trusted-proxy-cidrs.
   static absl::StatusOr<std::unique_ptr<HaloServer>> Start(
       const TestStore& store, const std::vector<std::string>& more = {},
       const std::string& operator_name = "ops", const std::string& program = Program("halo-server"),

@@ -38,6 +38,8 @@ struct Findings {
   std::optional<std::set<std::string>> journal_kinds;  // It is set if the store was read.
 };
 
+inline constexpr char kRefusalAdvice[] = "Correct the setting, or a server will not start.";
+
 // database.cc: it returns whether the journal can be read, and whether servers run on it.
 struct StoreAccess {
   bool is_readable = false;
@@ -59,6 +61,8 @@ inline constexpr char kDamageAdvice[] =
 inline constexpr char kProgramDamageAdvice[] =
     "Keep a copy, and restore a backup (docs/library/tools.md).";
 Finding FailedVerification();
+// Whether the stream is short enough to be read while servers use the store.
+bool IsShortStream(const engine::StreamTail& tail);
 // Reads the streams of a store that is being served. Returns the names of those that it left out.
 absl::StatusOr<std::vector<std::string>> VerifyServedStreams(engine::Journal& journal,
                                                              Findings& findings);
@@ -81,6 +85,8 @@ void CheckFiles(const DoctorFlags& flags, Findings& findings);
 
 // teams.cc. Call CheckTeamsOfPolicy after the checks of the store and the servers.
 void NoteKindsOfJournal(engine::Journal& journal, Findings& findings);
+void CheckTenantsOfJournal(engine::Journal& journal, const TenantOptions& tenants,
+                           Findings& findings);
 void CheckTeamsOfServer(const std::string& name, const ServerFlags& server, Findings& findings);
 void CheckTeamsOfPolicy(const policy::Policy& policy, const DoctorConfig& config,
                         Findings& findings);

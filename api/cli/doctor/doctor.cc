@@ -50,16 +50,18 @@ constexpr std::pair<const char*, const char*> kAreas[] = {
     {"streams", ""}};
 
 void JudgeConfig(const DoctorConfig& config, Findings& findings) {
-  if (!config.refusal.ok()) {
-    findings.Fail("config", engine::MessageOf(config.refusal),
-                  "Correct the file. Relative paths in it begin at the working directory.");
+  for (const std::string& refusal : config.refusals) {
+    findings.Fail("config", refusal, kRefusalAdvice);
   }
   for (const std::string& doubt : config.doubts) {
     findings.Warn("config", doubt,
-                  "Correct it, unless the server has other flags or variables than this command.");
+                  "Correct it, unless the server has other files, variables or flags. Give its "
+                  "flags after `--`.");
   }
   if (!config.path.empty()) {
     findings.Ok("config", config.path + " is valid");
+  } else if (config.grant_targets) {
+    findings.Ok("config", "the server's flags and variables are valid");
   }
 }
 
@@ -148,7 +150,7 @@ absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) 
     return absl::InvalidArgumentError("name only one of --data-dir and --database-url-file");
   }
   if (flags.servers.empty() && flags.cert_files.empty() && !has_database &&
-      flags.config.refusal.ok() &&
+      flags.config.refusals.empty() && flags.config.server_flags.empty() &&
       (store.data_dir + flags.policy_dir + flags.portal_config + flags.audit_config +
        flags.repo_directory + flags.mirror_url_file + flags.config.path)
           .empty()) {
@@ -221,6 +223,8 @@ void AddDoctorFlags(Command& doctor, DoctorFlags& flags) {
              {.variable = "HALO_MIRROR_URL_FILE"});
   doctor.Add("--cert-file", &flags.cert_files, "a certificate in PEM; repeat it for more",
              {.one_at_a_time = true, .variable = "HALO_SERVER_HTTPS_CERT_FILE"});
+  doctor.Add("SERVER_FLAGS", &flags.config.server_flags,
+             "after `--`, the flags that you give to `halo-server serve`");
 }
 
 }  // namespace api::cli

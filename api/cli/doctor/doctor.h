@@ -17,9 +17,11 @@ struct GrantTargets {
 
 // api/main reads the server's settings and fills this in.
 struct DoctorConfig {
-  std::string path;                 // It names the configuration file, if there is one.
-  absl::Status refusal;             // No server would start with that file.
-  std::vector<std::string> doubts;  // They hold unless the server's flags or variables differ.
+  std::string path;                       // It names the configuration file, if there is one.
+  std::vector<std::string> server_flags;  // They are the command line of `halo-server serve`.
+  std::vector<std::string> refusals;      // No server would start with these settings.
+  std::vector<std::string> doubts;        // They hold unless the server has further flags or files.
+  // It is set if the settings were those of a server.
   std::optional<GrantTargets> grant_targets;
 };
 

@@ -108,10 +108,7 @@ void JudgeMetrics(const std::string& name, Series series, Findings& findings) {
         "Run `halo policy check` on it, and correct what that names."}},
       {"halo_resources_open",
        {Grade::kWarn, "access", "whoever reaches " + name + " can read and change resources",
-        "Set server.jwt.enabled to true: operators' tokens and sessions need no issuer."}},
-      {"halo_issuers_without_audience",
-       {Grade::kWarn, "access", name + " accepts an issuer's tokens for any other application",
-        "Set audience for each issuer in server.jwt.configs."}}};
+        "Delete `server.jwt.enabled: false`: operators' tokens and sessions need no issuer."}}};
   for (const auto& [metric, finding] : alarms) {
     if (series[metric] > 0) {
       findings.all.push_back(finding);
@@ -240,10 +237,11 @@ void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& fin
     return;
   }
   const std::string name = origin.host + ":" + origin.port;
-  const auto get = [&](const char* path) {
+  const auto get = [&](const char* path, decltype(TransferRequest::headers) headers = {}) {
     return Transfer({.url = url.substr(0, url.find_last_not_of('/') + 1) + path,
                      .ca_file = CaFileOf({url, flags.ca_file}),
                      .max_answer_bytes = std::size_t{16} << 20,
+                     .headers = std::move(headers),
                      .wants_certificate = true},
                     std::atomic<bool>(false));
   };
@@ -261,7 +259,11 @@ void CheckServer(const std::string& url, const DoctorFlags& flags, Findings& fin
     JudgeCertificates("the certificate of " + name, probe->certificate, findings);
   }
   Series series;
-  if (const auto metrics = get("/metrics"); metrics.ok() && metrics->status == 200) {
+  // The metrics name tenants only to a caller with a credential.
+  const TransferRequest authorized =
+      AuthorizedRequest({url, flags.ca_file}, "/metrics").value_or(TransferRequest());
+  if (const auto metrics = get("/metrics", authorized.headers);
+      metrics.ok() && metrics->status == 200) {
     series = ParseSeries(metrics->body);
     JudgeMetrics(name, series, findings);
     JudgeLimits(name, series, findings);

@@ -142,6 +142,12 @@ absl::Status ReadJournal(const DoctorFlags& flags, bool is_served, Findings& fin
   if (!layout.is_program) {
     NoteKindsOfJournal(store->journal(), findings);
   }
+  const auto resources =
+      std::ranges::find(tails, schemas::kResourcesStream, &engine::StreamTail::stream);
+  if (!layout.is_program && flags.config.grant_targets && resources != tails.end() &&
+      (!is_served || IsShortStream(*resources))) {
+    CheckTenantsOfJournal(store->journal(), flags.config.grant_targets->tenants, findings);
+  }
   if (!layout.is_program && !flags.audit_config.empty()) {
     RETURN_IF_ERROR(CheckSinks(flags.audit_config, store->journal(), audit_total, findings));
   }

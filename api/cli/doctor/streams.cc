@@ -95,17 +95,19 @@ Finding FailedVerification() {
           kDamageAdvice};
 }
 
+// Reading more would keep the report waiting, and load a store that may be in trouble.
+bool IsShortStream(const engine::StreamTail& tail) {
+  return StoredRowsOf(tail) <= 100'000;
+}
+
 absl::StatusOr<std::vector<std::string>> VerifyServedStreams(engine::Journal& journal,
                                                              Findings& findings) {
-  // Reading more would keep the report waiting, and load a store that may be in trouble.
-  constexpr std::uint64_t kMaxRows = 100'000;
   ASSIGN_OR_RETURN(const auto tails, journal.Tails(SampleDeadline()));
   std::vector<std::string> left_out;
   for (const engine::StreamTail& tail : tails) {
     const std::string name = engine::NameInCatalogue(journal.catalogue(), tail.stream);
-    absl::Status status = StoredRowsOf(tail) <= kMaxRows
-                              ? VerifyStream(journal, tail)
-                              : absl::AbortedError("the stream is too long");
+    absl::Status status = IsShortStream(tail) ? VerifyStream(journal, tail)
+                                              : absl::AbortedError("the stream is too long");
     if (absl::IsDataLoss(status)) {
       findings.Fail("journal", "the stream " + name + " is damaged: " + engine::MessageOf(status),
                     findings.Either(kDamageAdvice, kProgramDamageAdvice));

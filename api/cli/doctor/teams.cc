@@ -69,18 +69,33 @@ void CheckTenantsHaveTeams(const ServerFlags& server, Findings& findings) {
   }
 }
 
+// Returns null if the stream cannot be replayed, which the checks of the journal report.
+engine::ViewPtr ViewOfStream(engine::Journal& journal, engine::StreamId stream) {
+  auto only = projections::MainProjections();
+  std::erase_if(only, [stream](const auto& one) { return one->stream() != stream; });
+  engine::Follower follower(std::move(only));
+  const auto deadline = engine::Deadline::After(std::chrono::seconds(30));
+  return follower.Replay(journal, std::nullopt, deadline).ok() ? follower.view() : nullptr;
+}
+
 }  // namespace
 
+void CheckTenantsOfJournal(engine::Journal& journal, const TenantOptions& tenants,
+                           Findings& findings) {
+  const engine::ViewPtr view =
+      tenants.is_undecided ? ViewOfStream(journal, schemas::kResourcesStream) : nullptr;
+  if (const absl::Status checked = view ? CheckStoredTenants(tenants, *view) : absl::OkStatus();
+      !checked.ok()) {
+    findings.Fail("config", engine::MessageOf(checked), kRefusalAdvice);
+  }
+}
+
 void NoteKindsOfJournal(engine::Journal& journal, Findings& findings) {
-  auto only_kinds = projections::MainProjections();
-  std::erase_if(only_kinds, [](const auto& one) { return one->stream() != schemas::kKindsStream; });
-  engine::Follower follower(std::move(only_kinds));
-  if (!follower.Replay(journal, std::nullopt, engine::Deadline::After(std::chrono::seconds(30)))
-           .ok()) {
+  const engine::ViewPtr view = ViewOfStream(journal, schemas::kKindsStream);
+  if (view == nullptr) {
     return;
   }
-  if (const auto stored = engine::ImageIn<projections::StoredKinds>(*follower.view());
-      stored.ok()) {
+  if (const auto stored = engine::ImageIn<projections::StoredKinds>(*view); stored.ok()) {
     findings.journal_kinds.emplace();
     for (const auto& row : (*stored)->rows()) {
       findings.journal_kinds->emplace(schemas::Text(row.entry->table().name()));

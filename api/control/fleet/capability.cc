@@ -54,7 +54,7 @@ std::vector<Flag> FleetCapability::Flags() {
         "(noncompliant)"},
        set_posture_unknown},
       {{"gateway-trust-subject", "", "halo.gateway_trust_subject", "",
-        "let a proxy name the user in X-Halo-Subject and X-Halo-Groups (true)"},
+        "let a proxy name the user in X-Halo-Subject and X-Halo-Groups (false)"},
        SwitchTo(trusts_proxy_subject)},
   };
 }

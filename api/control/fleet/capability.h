@@ -21,7 +21,7 @@ struct FleetCapability {
   // Whether a gateway gets 503 for an unknown posture, instead of a verdict.
   bool is_unknown_posture_unavailable = false;
   // Whether a proxy may name a user who sends no credential.
-  bool trusts_proxy_subject = true;
+  bool trusts_proxy_subject = false;
 
   std::vector<Flag> Flags();
   const Fleet& Install(Host& host, const SharedParts& shared, ReleaseCache* releases) const;

@@ -25,9 +25,11 @@ bool PeopleGate::Claims(Access access, const Request& request) const {
   if (IsForPeople(access)) {
     return !settings_.dev_user.empty() || !cookie.empty();
   }
+  if (!settings_.dev_user.empty()) {
+    return IsResourceApi(access) && !admission_.is_open();
+  }
   // Cookies ignore ports, so that of another server must not close a resource API that is open.
-  return IsResourceApi(access) && settings_.dev_user.empty() && !cookie.empty() &&
-         sessions_.Open(cookie).has_value();
+  return IsResourceApi(access) && !cookie.empty() && sessions_.Open(cookie).has_value();
 }
 
 std::optional<Cookie> PeopleGate::SessionOf(const Call& call) const {
@@ -36,7 +38,8 @@ std::optional<Cookie> PeopleGate::SessionOf(const Call& call) const {
 
 Gate::Verdict PeopleGate::Admit(Access access, Call& call) {
   const bool is_dev = !settings_.dev_user.empty();
-  if (is_dev && !admission_.IsOpenTo(*call.request)) {
+  if (is_dev && !admission_.is_open() &&
+      GUARD_AGAINST("open.forwarded", IsForwarded(*call.request))) {
     return Denial{RefuseSession(*call.request, "--dev-insecure-user does not serve a proxy")};
   }
   const std::optional<Cookie> session =

@@ -1,7 +1,6 @@
 #include "api/control/shared/gateway_gate.h"
 
 #include <cctype>
-#include <cstdlib>
 #include <set>
 
 #include "api/identity/bearer.h"
@@ -9,24 +8,6 @@
 #include "engine/base/guard.h"
 
 namespace api {
-namespace {
-
-// Whether 8 characters in a row are equal, or count up or down.
-bool HasRun(std::string_view token) {
-  int length = 1;
-  int last_step = 0;
-  for (std::size_t i = 1; i < token.size(); ++i) {
-    const int step = token[i] - token[i - 1];
-    length = std::abs(step) > 1 ? 1 : step == last_step ? length + 1 : 2;
-    last_step = step;
-    if (length == 8) {
-      return true;
-    }
-  }
-  return false;
-}
-
-}  // namespace
 
 absl::Status CheckTokenStrength(std::string_view token) {
   const std::string_view digits = token.substr(0, token.find_last_not_of('=') + 1);
@@ -37,7 +18,7 @@ absl::Status CheckTokenStrength(std::string_view token) {
         return std::isalnum(c) != 0 || c == '+' || c == '/' || c == '-' || c == '_';
       });
   if (GUARD("gateway.strength", is_base64 && (is_hex ? digits : token).size() >= 32 &&
-                                    used.size() >= (is_hex ? 8U : 16U) && !HasRun(digits))) {
+                                    (is_hex || used.size() >= 16) && !IsGuessable(digits))) {
     return absl::OkStatus();
   }
   return absl::InvalidArgumentError(

@@ -65,7 +65,7 @@ paths:
       description: >-
         It takes every method and every path below this one, and ignores the query and the body.
         The user is the credential that Halo issued, in `Authorization`, or else `X-Halo-Subject`.
-        With `--gateway-trust-subject=false` only a credential counts.
+        Without `--gateway-trust-subject` only a credential counts.
       security: [{proxy: []}]
       parameters:
         - {name: X-Halo-Subject, in: header, schema: {type: string, maxLength: 256}}

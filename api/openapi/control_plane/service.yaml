@@ -27,6 +27,9 @@ paths:
     get:
       operationId: getMetrics
       summary: Get the metrics, unless only another listener serves them
+      description: >-
+        On the API's port, only a caller with the permission `read` gets the series that name a
+        tenant.
       security: []
       responses:
         '200':

@@ -31,16 +31,17 @@ api::IdentityOptions IdentityOf(Callers callers, const std::string& key_file) {
 }
 
 std::string IdentityYaml(Callers callers, const std::string& key_file) {
+  constexpr char kGateway[] = "halo: {trusted_proxy_cidrs: [127.0.0.1]}\n";
   if (callers == Callers::kTokens) {
     return absl::StrFormat(
         "server: {jwt: {configs: [{issuer_url: '%s', jwk_cert_file: '%s', identity_header: "
-        "%s}]}}\n",
-        kIssuer, key_file, kIdentityHeader);
+        "%s, any_audience: true}]}}\n%s",
+        kIssuer, key_file, kIdentityHeader, kGateway);
   }
   return absl::StrFormat(
       "server: {jwt: {enabled: false}, tenant: {enabled: true, system_header: %s, dimensions: "
-      "[{header: %s, key: org, required: true}, {header: %s, key: project}]}}\n",
-      kSystemHeader, kOrgHeader, kProjectHeader);
+      "[{header: %s, key: org, required: true}, {header: %s, key: project}]}}\n%s",
+      kSystemHeader, kOrgHeader, kProjectHeader, kGateway);
 }
 
 Headers BearerOf(const std::string& email, std::int64_t seconds, const support::TokenKey& key) {

@@ -24,12 +24,6 @@ TEST(AdminTokensTest, TokensHaveNames) {
   EXPECT_EQ(NameOf(tokens, "Bearer three"), "ann");
 }
 
-TEST(AdminTokensTest, AShortTokenCausesAWarning) {
-  ASSERT_TRUE(AdminTokens::Parse("ann:0123456789abcdef\nbob:abc").ok());
-  ASSERT_EQ(support::LogLines().size(), 1U);
-  EXPECT_NE(support::LogLines()[0].find(R"("line":2)"), std::string::npos);
-}
-
 TEST(AdminTokensTest, NothingElseIsATokenOfOurs) {
   ASSERT_OK_AND_ASSIGN(const AdminTokens tokens, AdminTokens::Parse("ann:one\n"));
   for (const std::string credential : {"Bearer two", "Bearer ", "Bearer", "Bearerone", "Bearer ONE",

@@ -4,12 +4,12 @@
 
 #include <map>
 #include <memory>
-#include <numeric>
 #include <string>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "api/main/refusals.h"
 #include "engine/base/status_macros.h"
 #include "tests/support/private_directory.h"
 #include "tests/support/status_matchers.h"
@@ -21,7 +21,8 @@ using support::StatusIs;
 using testing::HasSubstr;
 using Flags = std::map<std::string, std::string, std::less<>>;
 
-constexpr char kIssuer[] = "{issuer_url: 'https://a.example', jwk_cert_url: 'https://a.example/k'}";
+constexpr char kIssuer[] =
+    "{issuer_url: 'https://a.example', jwk_cert_url: 'https://a.example/k', audience: halo}";
 constexpr char kTenants[] =
     "{enabled: true, system_header: X-System, dimensions: "
     "[{header: X-Org, key: org, required: true}, {header: X-Project, key: project}]}";
@@ -45,15 +46,14 @@ class IdentityConfigTest : public testing::Test {
   std::unique_ptr<support::PrivateDirectory> directory_;
 };
 
-std::string WarningsOf(const ServeConfig& config) {
-  return std::accumulate(config.warnings.begin(), config.warnings.end(), std::string());
-}
-
 std::string Jwt(const std::string& configs) {
   return "server: {jwt: {configs: [" + configs + "]}}\n";
 }
 std::string Tenants(const std::string& tenant) {
   return "server: {jwt: {enabled: false}, tenant: " + tenant + "}\n";
+}
+Flags BehindGateway() {
+  return {{"trusted-proxy-cidrs", "10.0.0.0/8"}};
 }
 
 TEST_F(IdentityConfigTest, TokensAreCheckedWhereThereIsAFile) {
@@ -64,8 +64,9 @@ TEST_F(IdentityConfigTest, TokensAreCheckedWhereThereIsAFile) {
   EXPECT_EQ(identity.issuers[0].header, "Authorization");
   EXPECT_EQ(identity.issuers[0].identity_claim, "email");
   EXPECT_FALSE(identity.tenant.enabled);
-  EXPECT_THAT(config.warnings, testing::ElementsAre(HasSubstr("has no audience")));
+  EXPECT_THAT(config.warnings, testing::IsEmpty());
   ExpectRefused("logging: {level: info}\n", "no issuer is configured");
+  EXPECT_TRUE(Read("logging: {level: info}\nentities: []").value().server.identity.jwt_enabled);
   ExpectRefused("server: {jwt: {enabled: true}}\n", "no issuer is configured");
   ExpectRefused(Jwt("{issuer_url: 'https://a.example'}"), "configs[0].jwk_cert_url");
 }
@@ -79,7 +80,8 @@ TEST_F(IdentityConfigTest, EveryKeyOfAnIssuerIsRead) {
                "jwk_cert_file: keys.json, jwk_cert_ca_file: '" +
                ca +
                "', header: X-Token, audience: halo, identity_claim: sub, "
-               "identity_claim_pattern: '^a', identity_header: X-Identity}")));
+               "identity_claim_pattern: '^a', identity_header: X-Identity}"),
+           BehindGateway()));
   const IssuerOptions& issuer = config.server.identity.issuers.at(1);
   EXPECT_EQ(issuer.issuer_url, "https://b.example");
   EXPECT_EQ(issuer.jwk_cert_url, "https://b.example/k");
@@ -103,14 +105,14 @@ TEST_F(IdentityConfigTest, FlagsAndVariablesSwitchIt) {
       "server: {jwt: {enabled: false}, tenant: {dimensions: [{header: X-Org, key: org, "
       "required: true}]}}\n";
   ASSERT_OK_AND_ASSIGN(const ServeConfig on,
-                       Read(off, {{"server-tenant-enabled", "true"}},
+                       Read(off, {{"server-tenant-enabled", "true"}, *BehindGateway().begin()},
                             {{"HYPERFLEET_SERVER_TENANT_SYSTEM_HEADER", "X-System"}}));
   EXPECT_TRUE(on.server.identity.tenant.enabled);
   EXPECT_EQ(on.server.identity.tenant.system_header, "X-System");
 }
 
 TEST_F(IdentityConfigTest, TenantsAreToldApartByHeaders) {
-  ASSERT_OK_AND_ASSIGN(const ServeConfig config, Read(Tenants(kTenants)));
+  ASSERT_OK_AND_ASSIGN(const ServeConfig config, Read(Tenants(kTenants), BehindGateway()));
   const TenantOptions& tenant = config.server.identity.tenant;
   ASSERT_EQ(tenant.dimensions.size(), 2U);
   EXPECT_EQ(tenant.dimensions[0].header, "X-Org");
@@ -126,33 +128,43 @@ TEST_F(IdentityConfigTest, TenantsAreToldApartByHeaders) {
   ExpectRefused(Jwt("{header: a, header: b}"), "appears twice");
 }
 
-TEST_F(IdentityConfigTest, StrangersWhoCanTellTenantsAreWarnedOf) {
-  const auto warning = [this](Flags flags) {
-    const auto config = Read(Tenants(kTenants), std::move(flags));
-    EXPECT_OK(config);
-    return config.ok() ? WarningsOf(*config) : "";
+TEST_F(IdentityConfigTest, AnIssuerNeedsAnAudienceOrTheWordThatAnyWillDo) {
+  const auto issuer = [](const std::string& more) {
+    return Jwt("{issuer_url: 'https://a.example', jwk_cert_file: keys" + more + "}");
   };
-  EXPECT_EQ(warning({}), "");
-  EXPECT_THAT(warning({{"listen", "0.0.0.0:80"}}), HasSubstr("--trusted-proxy-cidrs"));
-  EXPECT_EQ(warning({{"listen", "0.0.0.0:80"}, {"trusted-proxy-cidrs", "10.0.0.0/8"}}), "");
+  for (const char* without : {"", ", audience: ''", ", any_audience: false"}) {
+    ExpectRefused(issuer(without), "has no audience: write `audience: NAME`");
+  }
+  ExpectRefused(issuer(", audience: halo, any_audience: true"), "delete `any_audience: true`");
+  EXPECT_OK(Read(issuer(", any_audience: true")));
+  EXPECT_OK(Read(issuer(""), {{"server-jwt-enabled", "false"}}));
+}
+
+TEST_F(IdentityConfigTest, HeadersOfTenantsAndUsersNeedAListOfProxies) {
+  const std::string naming = Jwt(
+      "{issuer_url: 'https://a.example', jwk_cert_file: keys, audience: a, identity_header: X-Me}");
+  for (const std::string& yaml : {Tenants(kTenants), naming}) {
+    ExpectRefused(yaml, "halo: {trusted_proxy_cidrs: [");
+    EXPECT_OK(Read(yaml, BehindGateway()));
+    EXPECT_OK(Read(yaml + "halo: {trusted_proxy_cidrs: [10.1.2.0/24]}"));
+  }
+  EXPECT_OK(Read(naming, {{"server-jwt-enabled", "false"}}));
+  EXPECT_OK(Read(Tenants(kTenants), {{"server-tenant-enabled", "false"}}));
   EXPECT_THAT(Read(Tenants(kTenants), {{"trusted-proxy-cidrs", "gateway"}}),
               StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("gateway")));
 }
 
-TEST_F(IdentityConfigTest, StrangersWhoCanSayWhoActsAreWarnedOf) {
-  const std::string issuer =
-      "{issuer_url: 'https://a.example', jwk_cert_url: 'https://a.example/k', audience: halo";
-  const auto warning = [&](const std::string& more, Flags flags) {
-    const auto config = Read(Jwt(issuer + more + "}"), std::move(flags));
-    EXPECT_OK(config);
-    return config.ok() ? WarningsOf(*config) : "";
-  };
-  const std::string header = ", identity_header: X-HyperFleet-Identity";
-  const Flags open = {{"listen", "0.0.0.0:80"}};
-  EXPECT_THAT(warning(header, open), HasSubstr("--trusted-proxy-cidrs"));
-  EXPECT_EQ(warning("", open), "");
-  EXPECT_EQ(warning(header, {}), "");
-  EXPECT_EQ(warning(header, {{"listen", "0.0.0.0:80"}, {"trusted-proxy-cidrs", "10.0.0.0/8"}}), "");
+TEST_F(IdentityConfigTest, ARefusedKeyCausesNoFurtherRefusal) {
+  const std::string yaml =
+      "server: {jwt: {configs: [{colour: red}]}, tenant: {enabled: true, dimensions: 1}}\n"
+      "entities: 1\nextra_entities: [{kind: A, plural: as, parent_kind: B}]";
+  Flags flags = BehindGateway();
+  ASSERT_OK_AND_ASSIGN(flags["config"], directory_->Write("config.yaml", yaml));
+  Refusals refusals;
+  const Settings settings = Settings::Inspect(flags, {}, {}, refusals);
+  EXPECT_EQ(refusals.all().size(), 3U);
+  InspectServeConfig(settings, refusals);
+  EXPECT_EQ(refusals.all().size(), 3U);
 }
 
 TEST_F(IdentityConfigTest, FilesOfCertificatesAreThere) {

@@ -262,7 +262,7 @@ TEST_F(SettingsLookupTest, IdleTimeoutAndShutdownDelaySuitLoadBalancers) {
 }
 
 TEST_F(SettingsLookupTest, TheFileCanNameTheDataDirectoryAndTheTokenFile) {
-  const std::string tokens = Write("tokens", "ops:secret\n");
+  const std::string tokens = Write("tokens", "ops:the-secret-of-ops\n");
   ASSERT_OK_AND_ASSIGN(const ServeConfig config,
                        Serve({}, {},
                              kOpen + ("halo: {data_dir: here, trusted_proxy_cidrs: [10.0.0.0/8, "
@@ -277,7 +277,7 @@ TEST_F(SettingsLookupTest, TenantClaimsAreDistinctAndNeedTokens) {
   const auto serve = [this](const std::string& claim, const std::string& jwt) {
     return Serve({{"server-jwt-enabled", jwt}}, {},
                  R"(server:
-  jwt: {configs: [{issuer_url: "https://issuer.example", jwk_cert_file: keys}]}
+  jwt: {configs: [{issuer_url: "https://issuer.example", jwk_cert_file: keys, audience: halo}]}
   tenant:
     enabled: true
     claims_enabled: true

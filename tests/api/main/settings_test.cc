@@ -18,12 +18,12 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-TEST_F(SettingsTest, DefaultsAreOpenOnLoopbackWithAWarning) {
+TEST_F(SettingsTest, DefaultsLetNobodyInAndSaySo) {
   ASSERT_OK_AND_ASSIGN(const ServeConfig config, Serve({}));
   EXPECT_EQ(config.server.listen, "127.0.0.1:8080");
   EXPECT_EQ(config.backend, Backend::kFile);
   EXPECT_EQ(config.data_dir, "./halo-data");
-  EXPECT_THAT(config.warnings, ElementsAre(HasSubstr("open to everybody")));
+  EXPECT_THAT(config.warnings, ElementsAre(HasSubstr("nobody has a credential")));
   EXPECT_EQ(config.server.metrics_listen, "");
   EXPECT_EQ(config.server.transport.max_body, std::size_t{8} << 20);
 }
@@ -46,14 +46,12 @@ TEST_F(SettingsTest, FlagsBeatEnvironmentBeatsFileBeatsDefault) {
 }
 
 TEST_F(SettingsTest, StrangersNeedAnExplicitYes) {
-  EXPECT_THAT(Serve({{"listen", "0.0.0.0:80"}}),
-              StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("without authentication")));
-  EXPECT_OK(Serve({{"listen", "[::1]:80"}}));
-  EXPECT_OK(Serve({{"listen", "localhost:80"}}));
+  for (const char* address : {"0.0.0.0:80", "127.0.0.1:80"}) {
+    ASSERT_OK_AND_ASSIGN(const ServeConfig closed, Serve({{"listen", address}}));
+    EXPECT_TRUE(closed.server.identity.jwt_enabled) << address;
+  }
   ASSERT_OK_AND_ASSIGN(const ServeConfig open, Serve({{"listen", "0.0.0.0:80"}}, {}, kOpen));
   EXPECT_THAT(open.warnings, ElementsAre(HasSubstr("can read and change resources")));
-  EXPECT_THAT(Serve({{"listen", "0.0.0.0:80"}}).status().ToString(),
-              testing::ContainsRegex("to true.*operators' tokens.*false"));
   EXPECT_OK(Serve({{"listen", "0.0.0.0:80"}}, {{"HYPERFLEET_SERVER_JWT_ENABLED", "false"}}));
 }
 
@@ -203,7 +201,7 @@ TEST_F(SettingsTest, TlsNeedsItsFiles) {
 
 TEST_F(SettingsTest, AdminTokensAreRead) {
   ASSERT_OK_AND_ASSIGN(const ServeConfig config,
-                       Serve({{"admin-token-file", Write("tokens", "ops:token\n")}}));
+                       Serve({{"admin-token-file", Write("tokens", "ops:the-secret-of-ops\n")}}));
   EXPECT_FALSE(config.server.of<CredentialsCapability>().tokens.empty());
   EXPECT_THAT(Serve({{"admin-token-file", Write("bad", "secret\n")}}),
               StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("line 1")));
@@ -221,9 +219,9 @@ TEST_F(SettingsTest, EmptyFilesCanBeRead) {
 }
 
 TEST_F(SettingsTest, ANameIsNoLoopbackAddress) {
-  EXPECT_OK(Serve({{"listen", "127.0.0.2:80"}}));
-  EXPECT_THAT(Serve({{"listen", "127.example.com:80"}}),
-              StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("without authentication")));
+  EXPECT_OK(Serve({{"listen", "127.0.0.2:80"}, {"dev-insecure-user", "me"}}));
+  EXPECT_THAT(Serve({{"listen", "127.example.com:80"}, {"dev-insecure-user", "me"}}),
+              StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("loopback")));
 }
 
 TEST_F(SettingsTest, AnExpectedHeadIsAHash) {

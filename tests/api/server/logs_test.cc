@@ -56,22 +56,33 @@ TEST(AccessLogTest, LogsAHundred503sEachSecondAndCountsTheRest) {
 TEST(AccessLogTest, TheFirstLineHasTheHeadersAndMasksCredentials) {
   const auto request =
       MakeRequest("POST", "/api/v1/x?token=secret1",
-                  {{"authorization", "Bearer secret2"}, {"COOKIE", "secret3"}, {"X-Kind", "seen"}});
+                  {{"authorization", "Bearer secret2"}, {"COOKIE", "secret3"}, {"Accept", "seen"}});
   AccessLog({}).Arrived(*request);
   ASSERT_EQ(support::LogLines().size(), 1u);
   EXPECT_THAT(support::LogLines()[0], HasSubstr(R"("message":"arrived")"));
   EXPECT_THAT(support::LogLines()[0],
               HasSubstr(R"("headers":"authorization: ***REDACTED***, COOKIE: ***REDACTED***, )"
-                        R"(X-Kind: seen, Host: halo.example")"));
+                        R"(Accept: seen, Host: halo.example")"));
   EXPECT_THAT(support::LogLines()[0], Not(HasSubstr("secret")));
-  AccessLog({}).Arrived(*MakeRequest("GET", "/x", {{"X-Issuer-2", "bearer secret4"}}));
-  EXPECT_THAT(support::LogLines()[1], HasSubstr("X-Issuer-2: ***REDACTED***"));
-  AccessLog({.is_masked = true, .masked_headers = {"x-kind"}}).Arrived(*request);
-  EXPECT_THAT(support::LogLines()[2], HasSubstr("X-Kind: ***REDACTED***"));
+  AccessLog({}).Arrived(*MakeRequest("GET", "/x", {{"Via", "bearer secret4"}}));
+  EXPECT_THAT(support::LogLines()[1], HasSubstr("Via: ***REDACTED***"));
+  AccessLog({.is_masked = true, .masked_headers = {"accept"}}).Arrived(*request);
+  EXPECT_THAT(support::LogLines()[2], HasSubstr("Accept: ***REDACTED***"));
   AccessLog({.is_masked = false}).Arrived(*request);
   EXPECT_THAT(support::LogLines()[3], HasSubstr("COOKIE: secret3"));
   AccessLog({}).Arrived(*MakeRequest("GET", "/readyz"));
   EXPECT_EQ(support::LogLines().size(), 4u);
+}
+
+TEST(AccessLogTest, AHeaderThatIsNotKnownAsHarmlessIsMasked) {
+  for (const std::string name :
+       {"X-Forwarded-Access-Token", "Cf-Access-Jwt-Assertion", "X-Amzn-Oidc-Data", "Referer",
+        "X-Goog-IAP-JWT-Assertion", "Cookie", "X-Of-Our-Own"}) {
+    const auto request = MakeRequest("GET", "/x", {{name, "secret"}, {"User-Agent", "secret"}});
+    AccessLog({.masked_headers = {"user-agent"}}).Arrived(*request);
+    EXPECT_THAT(support::LogLines().back(), HasSubstr(name + ": ***REDACTED***"));
+    EXPECT_THAT(support::LogLines().back(), Not(HasSubstr("secret")));
+  }
 }
 
 TEST(AccessLogTest, TheCallersTraceIsNamed) {

@@ -81,7 +81,8 @@ ON_STORES(FileFlagTest, "Files");
 
 TEST_P(FileFlagTest, AnUnclearFileStopsTheStart) {
   const char* const cases[][3] = {
-      {"--admin-token-file", "ann:abc #defghijklmnopqrstuvwxyz", "line 1: a token before"},
+      {"--admin-token-file", "ann:abc #defghijklmnopqrstuvwxyz",
+       "line 1: the token can be guessed"},
       {"--fleet-token-file", "the old token\nthe-new-token", "several lines"},
       {"--config", "```yaml\nserver: {}\n```\n", "Markdown"},
       {"--fleet-token-file", "# no token yet", "empty"},

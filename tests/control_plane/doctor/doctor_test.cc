@@ -243,10 +243,47 @@ TEST_P(DoctorOnFilesTest, TheServersConfigurationFileIsRead) {
   EXPECT_THAT(Check({"--config", config}, {"HALO_DATA_DIRS=x"}),
               StartsWith("0 warn config HALO_DATA_DIRS is not a setting"));
   Replace("config.yaml", "server: {", "server: {port: 99999, ");
-  EXPECT_THAT(Check({"--config", config}), StartsWith("0 warn config a server would not start"));
+  EXPECT_THAT(Check({"--config", config}), StartsWith("1 fail config server.port in "));
   Replace("config.yaml", "port", "prot");
   EXPECT_THAT(Check({"--config", config}),
               ContainsRegex("^1 fail config .*unknown key server.prot"));
+}
+
+TEST_P(DoctorOnFilesTest, EveryRefusedSettingIsNamedInOneRun) {
+  const std::string config = Write("config.yaml", R"(server:
+  prot: 1
+  jwt:
+    configs:
+      - {issuer_url: 'https://a.example', jwk_cert_file: keys}
+      - {issuer_url: 'https://b.example', jwk_cert_file: keys}
+  tenant: {enabled: true, system_header: X-S, dimensions: [{header: X-O, key: o, required: true}]}
+halo: {colour: red}
+)");
+  const std::string tokens = Write("tokens", "ann:123\nbob:456\n");
+  const std::string report =
+      Check({"--config", config, "--", "--admin-token-file", tokens, "--workers=0", "--gone=1"},
+            {"HALO_DEVICE_TTL=soon"});
+  for (const std::string refused :
+       {"unknown key server.prot", "unknown key halo.colour", "a.example has no audience",
+        "b.example has no audience", "trusted_proxy_cidrs", "line 1: the token",
+        "line 2: the token", "--workers", "does not take `--gone`", "HALO_DEVICE_TTL"}) {
+    EXPECT_THAT(report, ContainsRegex("fail config [^\n]*" + refused));
+  }
+  EXPECT_THAT(report, StartsWith("1 "));
+}
+
+TEST_P(DoctorOnFilesTest, TheServersFlagsAndVariablesAreCheckedWithoutAFile) {
+  const std::string weak = Write("weak", "ann:123");
+  const std::string strong = Write("strong", "ann:" + OperatorToken(kAlice));
+  EXPECT_THAT(Check({}, {"HALO_ADMIN_TOKEN_FILE=" + weak}), StartsWith("1 fail config HALO_ADMIN"));
+  EXPECT_THAT(Check({"--", "--admin-token-file", weak}), StartsWith("1 fail config --admin"));
+  EXPECT_THAT(Check({"--", "--admin-token-file", strong}),
+              AllOf(StartsWith("0 "), HasSubstr("ok config")));
+  // The server may get its tokens by a flag that the doctor was not told of.
+  const std::string config = Write("config.yaml", "server: {jwt: {enabled: true}}");
+  EXPECT_THAT(Check({"--config", config}), StartsWith("0 warn config a server would not start"));
+  EXPECT_THAT(Check({"--config", config, "--", "--admin-token-file", strong}),
+              HasSubstr("ok config"));
 }
 
 TEST_P(DoctorOnPostgresTest, TheConfigurationFileMayNameTheDatabasePartByPart) {

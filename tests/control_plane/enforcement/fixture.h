@@ -45,6 +45,10 @@ inline std::string FlagOutcome(const Answer& answer) {
 
 class EnforcementPlane : public TokenPlane {
  protected:
+  void SetUp() override {
+    TokenPlane::SetUp();
+    flags["gateway-trust-subject"] = "";
+  }
   std::string Check(const HttpHeaders& headers) {
     return CheckOutcome(a().Get(kCheckPath, headers));
   }

@@ -15,7 +15,7 @@ class ErasureOrderTest : public ErasurePlane {
     more.insert(more.begin(), {support::Program("halo"), "users", "erase", kAlice, "--alias",
                                "al.os", "--reason", "ticket 4711"});
     const auto run = Must(support::RunProcess(
-        {more, {"HALO_TOKEN=" + engine::ToHex(admin), "HALO_SERVER=" + a().server->url()}},
+        {more, {"HALO_TOKEN=" + OperatorToken(admin), "HALO_SERVER=" + a().server->url()}},
         engine::Deadline::Infinite()));
     return std::to_string(run.exit.code) + " " + run.out + run.err;
   }

@@ -43,31 +43,35 @@ class OpenServerTest : public Plane {
 };
 ON_STORES(OpenServerTest, "Files");
 
-TEST_P(OpenServerTest, AForwardedRequestNeedsACredential) {
+TEST_P(OpenServerTest, ResourcesNeedACredentialOnThisMachineToo) {
   Start();
-  EXPECT_EQ(Create(), 201);
-  // Cookies ignore ports, so this may be another server's.
-  EXPECT_EQ(Create({{"Cookie", "halo_session=foreign"}}), 201);
-  for (const char* header :
-       {"X-Forwarded-For", "x-forwarded-proto", "Forwarded", "Via", "X-Real-IP"}) {
-    EXPECT_EQ(Create({{header, "192.0.2.1"}}), 401) << header;
-    EXPECT_EQ(a().Get(support::kClusters, {{header, "192.0.2.1"}}).status, 401) << header;
-  }
-  EXPECT_EQ(Create(From("192.0.2.1", As(kAlice))), 201);
-  flags.insert({{"dev-insecure-user", "dev"}, {"dev-insecure-admin", ""}});
-  Start();
-  EXPECT_EQ(a().Get("/api/v1/fleet", {}).status, 200);
-  EXPECT_EQ(a().Get("/api/v1/fleet", From("192.0.2.1")).status, 401);
+  const std::string href =
+      a().Post(support::kClusters, R"({"kind":"Cluster","spec":{},"name":"kept"})").At("/href");
+  EXPECT_EQ(a().Get(href, {}).status, 401);
+  EXPECT_EQ(a().Call({"DELETE", href}).status, 401);
+  EXPECT_EQ(a().Post(href + "/force-delete", R"({"reason":"r"})", {}).status, 401);
+  ExpectOnlyOperatorsAndSessions();
 }
 
-TEST_P(OpenServerTest, AServerThatKnowsOfAProxyNeedsACredential) {
-  flags["trusted-proxy-cidrs"] = "127.0.0.1";
+TEST_P(OpenServerTest, AWrongTokenIsCalledWrong) {
   Start();
-  ExpectOnlyOperatorsAndSessions();
-  flags.erase("trusted-proxy-cidrs");
-  portal["baseURL"] = "https://halo.example.com";
+  EXPECT_EQ(a().Get(support::kClusters, {}).At("/detail"), "a bearer token is required");
+  const Answer wrong = a().Get(support::kClusters, Bearer("mistyped"));
+  EXPECT_EQ(wrong.At("/detail"), "the token is not valid");
+  EXPECT_THAT(wrong.Header("www-authenticate"), HasSubstr("invalid_token"));
+}
+
+TEST_P(OpenServerTest, TheUserOfDevelopmentHasItsRolesAndServesNoProxy) {
+  flags.insert({{"dev-insecure-user", "dev"}, {"dev-insecure-roles", "viewer"}});
   Start();
-  ExpectOnlyOperatorsAndSessions();
+  EXPECT_EQ(Create(), 403);
+  for (const char* path : {"/api/v1/fleet", support::kClusters}) {
+    EXPECT_EQ(a().Get(path, {}).status, 200) << path;
+    for (const char* header :
+         {"X-Forwarded-For", "x-forwarded-proto", "Forwarded", "Via", "X-Real-IP"}) {
+      EXPECT_EQ(a().Get(path, {{header, "192.0.2.1"}}).status, 401) << header;
+    }
+  }
 }
 
 TEST_P(OpenServerTest, WithoutAnIssuerOnlyOperatorsAndSessionsAreLetIn) {
@@ -81,21 +85,19 @@ TEST_P(OpenServerTest, TheStartAndTheDoctorWarnOfOpenResources) {
   flags.insert({{"server-jwt-enabled", "false"}, {"trusted-proxy-cidrs", "127.0.0.1"}});
   Start();
   EXPECT_EQ(Create(From("192.0.2.1")), 201);
+  // Cookies ignore ports, so this may be another server's.
+  EXPECT_EQ(Create({{"Cookie", "halo_session=foreign"}}), 201);
   constexpr char kWarning[] = "can read and change resources";
   EXPECT_TRUE(Eventually([&] { return Log().find(kWarning) != std::string::npos; }));
   EXPECT_THAT(Doctor(), testing::ContainsRegex(std::string("warn +access .*") + kWarning));
 }
 
-TEST_P(OpenServerTest, TheStartAndTheDoctorWarnOfAnIssuerWithoutAudience) {
+TEST_P(OpenServerTest, ARefusedJwtIsNoGuessOfAnOperatorsToken) {
   const support::KeyServer issuer(R"({"keys":[]})");
   flags["config"] =
       Write("config.yaml", "server: {jwt: {configs: [{issuer_url: '" + issuer.issuer() +
-                               "', jwk_cert_url: '" + issuer.url() + "'}]}}");
+                               "', jwk_cert_url: '" + issuer.url() + "', audience: halo}]}}");
   Start();
-  constexpr char kWarning[] = "tokens for any other application";
-  EXPECT_TRUE(Eventually([&] { return Log().find(kWarning) != std::string::npos; }));
-  EXPECT_THAT(Doctor(), testing::ContainsRegex(std::string("warn +access .*") + kWarning));
-  // A JWT that is refused is no guess of an operator's token.
   for (int i = 0; i < 12; ++i) {
     EXPECT_EQ(Create(Bearer("a.b.c")), 401);
   }
@@ -103,7 +105,7 @@ TEST_P(OpenServerTest, TheStartAndTheDoctorWarnOfAnIssuerWithoutAudience) {
 
 TEST_P(OpenServerTest, AServerWithoutKindsServesNoStoredResources) {
   Start();
-  EXPECT_EQ(Create(), 201);
+  EXPECT_EQ(Create(As(kAlice)), 201);
   flags["config"] = Write("config.yaml", "server: {jwt: {enabled: false}}\nentities: []\n");
   flags["trusted-proxy-cidrs"] = "127.0.0.1";
   Start();

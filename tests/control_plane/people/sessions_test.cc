@@ -117,7 +117,7 @@ TEST_P(OperatorSessionTest, ASessionLivesWhileItsTokenIsInTheFile) {
     const HttpHeaders alice = CookieOf(log_in(kAlice));
     const HttpHeaders carol = CookieOf(log_in(kCarol));
     EXPECT_EQ(RolesOn(a(), alice), R"(["admin"])");
-    Replace("admins", engine::ToHex(kAlice), "rotated");
+    Replace("admins", engine::ToHex(kAlice), "another-token-of-alice");
     ASSERT_TRUE(Eventually([this] { return RolesOn(a(), As(kAlice)) == "401 invalid token"; }));
     EXPECT_EQ(RolesOn(a(), alice), kLoggedOut);
     EXPECT_EQ(RolesOn(a(), carol), R"(["admin"])");

@@ -77,7 +77,7 @@ TEST_P(ResourceCallerTest, OtherOriginWritesWithATokenAndNoCookie) {
   const auto key = support::TokenKey::Make("ES256", "k");
   flags["config"] = Write("config.yaml",
                           "server: {jwt: {configs: [{issuer_url: 'https://sso.example', header: "
-                          "X-Token, jwk_cert_file: '" +
+                          "X-Token, any_audience: true, jwk_cert_file: '" +
                               Write("keys.json", support::KeySetText({&key})) + "'}]}}");
   Start();
   const std::string jwt =

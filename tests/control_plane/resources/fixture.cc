@@ -32,7 +32,8 @@ ON_STORES(ResourceCommandTest, "Files");
 ON_BOTH_STORES(ResourceStoreTest);
 
 void ResourceCommandTest::Serve(const std::string& settings) {
-  flags = {{"config", Write("halo.conf", "server: " + settings + kEntities)}};
+  flags = {{"config", Write("halo.conf", "server: " + settings + kEntities)},
+           {"trusted-proxy-cidrs", "127.0.0.1"}};
   portal.clear();
   Start();
   url = a().server->url();

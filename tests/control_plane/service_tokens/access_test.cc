@@ -5,6 +5,7 @@
 #include "api/common/json_path.h"
 #include "api/control/people/claims.h"
 #include "api/dispatch/service_account.h"
+#include "engine/base/bytes.h"
 #include "tests/control_plane/service_tokens/fixture.h"
 #include "tests/support/key_server.h"
 #include "tests/support/token_key.h"
@@ -155,7 +156,8 @@ TEST_P(ServiceTokenTest, ATokenThatFailsIsNeverAnonymous) {
     EXPECT_EQ(a().Post(kClusters, ClusterNamed("third"), headers).status, 401) << address;
     EXPECT_EQ(a().Get("/api/v1/me", headers).status, 401) << address;
   }
-  const std::string copied = "halo_sat_" + std::string(80, 'c');
+  const std::string copied =
+      "halo_sat_" + engine::ToHex("a token that was copied to the operators");
   Replace("admins", As(kCarol)[0].second.substr(7), copied);
   EXPECT_TRUE(Eventually([&] { return a().Get(kTokens, Bearer(copied)).status == 200; }));
 }
@@ -163,9 +165,10 @@ TEST_P(ServiceTokenTest, ATokenThatFailsIsNeverAnonymous) {
 TEST_P(ServiceTokenTest, AnAdapterReportsForAllTenantsBesideAnIssuer) {
   const auto key = support::TokenKey::Make("ES256", "k");
   const support::KeyServer issuer(support::KeySetText({&key}));
-  flags = {{"config",
-            Write("config.yaml", "server:\n  jwt: {configs: [{issuer_url: '" + issuer.issuer() +
-                                     "', jwk_cert_url: '" + issuer.url() + R"('}]}
+  flags = {{"trusted-proxy-cidrs", "127.0.0.1"},
+           {"config", Write("config.yaml", "server:\n  jwt: {configs: [{issuer_url: '" +
+                                               issuer.issuer() + "', jwk_cert_url: '" +
+                                               issuer.url() + R"(', any_audience: true}]}
   tenant:
     enabled: true
     system_header: X-System

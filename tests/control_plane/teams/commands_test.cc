@@ -17,7 +17,7 @@ using testing::StartsWith;
 
 constexpr char kConfig[] = R"(
 server:
-  jwt: {configs: [{issuer_url: 'https://issuer.example', jwk_cert_file: '%s'}]}
+  jwt: {configs: [{issuer_url: 'https://issuer.example', jwk_cert_file: '%s', any_audience: true}]}
   tenant:
     enabled: true
     claims_enabled: true

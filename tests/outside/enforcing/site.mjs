@@ -86,6 +86,7 @@ class Site extends Server {
       `--policy-dir=${policy}`,
       `--portal-config=${makeFolder({ portal })}/portal`,
       `--gateway-token-file=${keys}/gateway`,
+      '--gateway-trust-subject',
       `--killswitch-key-file=${keys}/kill`,
       `--workload-key-file=${keys}/workload`,
     ];
