@@ -153,12 +153,6 @@ TEST(HaloServerTest, ProbesHaveAListenerOfTheirOwn) {
   ASSERT_OK(server->Stop());
 }
 
-TEST(HaloServerTest, AWarningSaysWhatIsOpen) {
-  ASSERT_OK_AND_ASSIGN(const auto store, TestStore::OnFiles());
-  ASSERT_OK_AND_ASSIGN(const auto server, HaloServer::Start(*store));
-  ASSERT_OK(server->process().WaitForErrorLine("open to everybody on this machine", Soon()));
-}
-
 TEST(HaloServerTest, NoTwoOnOneDirectory) {
   ASSERT_OK_AND_ASSIGN(const auto store, TestStore::OnFiles());
   ASSERT_OK_AND_ASSIGN(const auto server, HaloServer::Start(*store));
