@@ -19,7 +19,7 @@ from serving import serving, try_readme
 DATA = pathlib.Path(os.environ.get("HALO_TEST_DATA") or ROOT.parent / "shared/data")
 HYPERFLEET_VALUES = DATA / "charts/hyperfleet/values.yaml"
 MEDIA = "application/vnd.oci.image."
-TOKEN = "0123456789abcdef0123456789abcdef"
+TOKEN = "4be07d19c3a85f62e9170cb4d8a36f25"
 MOUNT = """
 mount --bind -o ro "$0" "$0"
 mount -t proc proc "$0/proc"
@@ -198,10 +198,10 @@ class ImageRunTest(unittest.TestCase):
     def test_default_command_keeps_its_data_on_the_volume(self):
         self.mounts += [self.volume(), "/var/lib/halo"]
         curl = "curl -fsS 127.0.0.1:8080/api/hyperfleet/v1/clusters"
-        with serving(*self.container(*self.entrypoint)) as shell:
+        with serving(*self.container(*self.entrypoint, "--server-jwt-enabled=false")) as shell:
             shell(curl + """ -d '{"kind": "Cluster", "name": "kept", "spec": {}}'""")
         self.mounts[0] = self.volume()
-        with serving(*self.container(*self.entrypoint)) as shell:
+        with serving(*self.container(*self.entrypoint, "--server-jwt-enabled=false")) as shell:
             self.assertIn('"name":"kept"', shell(curl))
 
     def test_server_reads_utf16(self):

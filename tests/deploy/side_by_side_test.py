@@ -23,7 +23,7 @@ from receiver import Receiver  # noqa: E402
 from runbook import blocks  # noqa: E402
 
 SCIM_TOKEN = "5c" * 32
-SECOND_ADMIN_TOKEN = "2d" * 32
+SECOND_ADMIN_TOKEN = "9a41c7e05b3d82f6d1b04e97a2c5f836"
 TEAMS = """\
 server:
   jwt: {enabled: true}

@@ -66,16 +66,17 @@ void Site::WriteSettings() {
   for (int toggle = 0; toggle < kToggles; ++toggle) {
     policy += absl::StrFormat(kToggleYaml, Numbered("toggle", toggle), toggle);
   }
-  std::string operators = "operator:" + engine::ToHex("operator") + "\n";
+  std::string operators = "operator:" + plane::OperatorToken("operator") + "\n";
   for (int spare = 0; spare < kMostDenialsOfEachKind; ++spare) {
     policy += absl::StrFormat(kToggleYaml, Numbered("spare", spare), kToggles + spare);
-    operators += Numbered("spare", spare) + ":" + engine::ToHex(Numbered("spare", spare)) + "\n";
+    operators +=
+        Numbered("spare", spare) + ":" + plane::OperatorToken(Numbered("spare", spare)) + "\n";
   }
   std::filesystem::create_directory(directory_->path() + "/policy");
   Write("policy/policy.yaml", policy);
   Write("policy/halos.yaml", Must(api::ReadTextFile(examples + "halos.yaml")));
   for (int user = 0; user < kUsers; ++user) {
-    operators += Numbered("user", user) + ":" + engine::ToHex(Numbered("user", user)) + "\n";
+    operators += Numbered("user", user) + ":" + plane::OperatorToken(Numbered("user", user)) + "\n";
   }
   const auto release_key = Must(api::Ed25519Key::FromPrivatePem(plane::PrivateKeyPem("release")));
   const api::JsonObject portal{

@@ -125,7 +125,7 @@ TEST_P(ProxyGroupsTest, OnlyAnLdapNameStaysWhole) {
 }
 
 TEST_P(ProxyGroupsTest, IgnoresBothHeadersWithoutTrust) {
-  flags["gateway-trust-subject=false"] = "";
+  flags.erase("gateway-trust-subject");
   Start();
   EXPECT_THAT(a().Get(kCheckPath, ProxyLogin(kAlice)).Said(),
               testing::MatchesRegex("401 .*--gateway-trust-subject"));

@@ -24,7 +24,7 @@ constexpr char kLastChunk[] = "\r\n0\r\n\r\n";
 
 constexpr char kConfig[] = R"(
 server:
-  jwt: {configs: [{issuer_url: 'https://issuer.example', jwk_cert_file: '%s'}]}
+  jwt: {configs: [{issuer_url: 'https://issuer.example', jwk_cert_file: '%s', any_audience: true}]}
   tenant:
     enabled: true
     claims_enabled: true
@@ -233,7 +233,8 @@ TEST_P(GrantsTest, AnIssuersTokenListsItsTenantsAndUndoesWithinThem) {
 }
 
 TEST_P(GrantsTest, AnOpenResourceApiOpensNoUndo) {
-  flags["config"] = Write("config.yaml", "server: {jwt: {enabled: false}}");
+  flags["config"] =
+      Write("config.yaml", "server: {jwt: {enabled: false}, tenant: {enabled: false}}");
   Start();
   EXPECT_EQ(Total({}), "2");
   EXPECT_EQ(Undo({}, kCarol).status, 401);

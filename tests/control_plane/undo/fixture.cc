@@ -82,7 +82,8 @@ void UndoTest::Serve(bool has_schema) {
       "\n  openapi_schema_path: " +
       Write("specs.yaml",
             api::Substitute(kUndoSchema, {{"BOUND", has_schema ? "maximum: 5" : ""}}));
-  flags = {{"config", Write("halo.conf", "server:" + schema + kUndoConfig)}};
+  flags = {{"config", Write("halo.conf", "server:" + schema + kUndoConfig)},
+           {"trusted-proxy-cidrs", "127.0.0.1"}};
   users = {plane::kAlice, plane::kCarol, kScript};
   portal.clear();
   Start();
