@@ -6,6 +6,8 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json_fields.h"
+#include "api/common/runner_lease.h"
+#include "api/dispatch/authorization.h"
 #include "api/identity/tenant_headers.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
@@ -34,32 +36,42 @@ std::uint64_t TakeLastDigits(std::string_view& digits, std::size_t count) {
 
 // The grants decide, so neither a new token nor a header gives an adapter another namespace. An
 // admin's headers count, because a gateway may use one operator's token for all tenants.
-std::string LeaseNamespaceOf(const Caller& caller) {
+std::string LeaseNamespaceOf(const Caller& caller, const std::string& adapter) {
   std::set<std::pair<projections::Tenancy, std::string>> owners;
   if (caller.is_admin) {
     for (const auto& part : caller.tenant.parts()) {
-      owners.emplace(part.dims, "");
+      owners.emplace(part.dims, adapter);
     }
   } else {
     for (const Grant& grant : caller.grants) {
+      if (!adapter.empty() && !Allows(grant, Access::kReport)) {
+        continue;
+      }
+      const std::string& own = grant.adapter.empty() ? adapter : grant.adapter;
       owners.emplace(GUARD("leases.tenant", false) ? projections::Tenancy() : grant.tenant,
-                     GUARD("leases.adapter", false) ? "" : grant.adapter);
+                     GUARD("leases.adapter", false) ? "" : own);
     }
   }
   std::string text;
-  for (const auto& [tenant, adapter] : owners) {
-    text += CanonicalJson(JsonObject{{"tenant", JsonObjectOf(tenant)}, {"adapter", adapter}});
+  for (const auto& [tenant, name] : owners) {
+    text += CanonicalJson(JsonObject{{"tenant", JsonObjectOf(tenant)}, {"adapter", name}});
   }
   return "client/" + engine::ToHex(engine::Sha256Of(text).substr(0, 16)) + "/";
 }
 
-absl::StatusOr<std::string> ClientLeaseName(const Caller& caller, std::string_view name) {
+std::string LeaseNamespaceOf(const Call& call) {
+  const std::string_view named = call.request->Header(kAdapterHeader).value_or("");
+  return LeaseNamespaceOf(
+      call.caller, PercentDecode(named, /*plus_is_space=*/false).value_or(std::string(named)));
+}
+
+absl::StatusOr<std::string> ClientLeaseName(const Call& call, std::string_view name) {
   if (name.empty() || name.size() > kMaxLeaseNameBytes ||
       name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-") != std::string_view::npos) {
     return absl::InvalidArgumentError(
         "a lease's name must have 1 to 63 characters of a-z, 0-9, dot and hyphen");
   }
-  return LeaseNamespaceOf(caller) + std::string(name);
+  return LeaseNamespaceOf(call) + std::string(name);
 }
 
 absl::StatusOr<ClientTerm> ClientTerm::Parse(std::string_view token) {
@@ -94,7 +106,7 @@ absl::StatusOr<std::optional<engine::Fence>> FenceOf(const Call& call) {
   if (colon == std::string_view::npos) {
     return absl::InvalidArgumentError("send it once, as NAME:TOKEN");
   }
-  ASSIGN_OR_RETURN(std::string lease, ClientLeaseName(call.caller, text.substr(0, colon)));
+  ASSIGN_OR_RETURN(std::string lease, ClientLeaseName(call, text.substr(0, colon)));
   ASSIGN_OR_RETURN(const ClientTerm term, ClientTerm::Parse(text.substr(colon + 1)));
   return term.FenceOn(std::move(lease));
 }

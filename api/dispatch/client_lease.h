@@ -20,9 +20,12 @@ inline constexpr char kFenceHeader[] = "X-Halo-Fence";
 inline constexpr char kFencedHeader[] = "X-Halo-Fenced";
 
 // Returns the prefix of the caller's leases in the engine. None of Halo's own leases has it.
-std::string LeaseNamespaceOf(const Caller& caller);
+// `adapter` counts for a caller that may report as any adapter, and can be empty.
+std::string LeaseNamespaceOf(const Caller& caller, const std::string& adapter);
+// Does the same with the adapter that the request names.
+std::string LeaseNamespaceOf(const Call& call);
 // Returns the engine's name of the caller's lease. Fails with kInvalidArgument.
-absl::StatusOr<std::string> ClientLeaseName(const Caller& caller, std::string_view name);
+absl::StatusOr<std::string> ClientLeaseName(const Call& call, std::string_view name);
 
 struct ClientTerm {
   // Fails with kInvalidArgument unless the token is a number. A number that Halo did not issue

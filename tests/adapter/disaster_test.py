@@ -53,6 +53,15 @@ class AdapterDisasterTest(unittest.TestCase):
         self.assertEqual(self.site.deliver(late), 409)
         leader.send_signal(signal.SIGCONT)
 
+    def change_zones_that_went_back(self):
+        """A runner that has missed a lost write, because it was dismissed at once, asks again."""
+        page = self.site.call(f"{API}/zones?size=100&search=status.conditions.Reconciled%3D'False'")
+        zones = [zone for zone in page["items"]
+                 if "GenerationFell" in json.dumps(zone) and "deleted_time" not in zone]
+        for zone in zones:
+            self.site.patch(zone["href"], generation=zone["generation"])
+        return zones
+
     def stored_fences(self):
         query = ""
         while True:
@@ -94,6 +103,7 @@ class AdapterDisasterTest(unittest.TestCase):
         dismissal = {"all": True, "reason": "test"}
         queries = ("", "?search=status.conditions.Reconciled%3D'True'")
         until(lambda: site.call("/api/v1/recovery/dismiss", "POST", dismissal)
+              and not self.change_zones_that_went_back()
               and {site.call(f"{API}/zones{query}")["total"] for query in queries}
               == {len(self.zones) - len(deleted)}, "all zones are reconciled or removed")
         fences = list(self.stored_fences())

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "api/cli/adapter/applied_generations.h"
 #include "api/cli/adapter/commands.h"
 #include "api/cli/adapter/work_queue.h"
 #include "api/common/runner_lease.h"
@@ -185,6 +186,26 @@ TEST_F(WorkQueueTest, TenantsTakeTurns) {
     Finish(job.id, JobEnd::kSkipped);
   }
   EXPECT_EQ(order, "a1b1a2b2a3");
+}
+
+TEST(AppliedGenerationsTest, ALowerGenerationWaitsUnlessAnotherRunnerHasAppliedItSince) {
+  AppliedGenerations applied;
+  applied.Note("a", 3, {100});
+  EXPECT_EQ(applied.HigherThan("a", 3, {}), std::nullopt);
+  applied.Note("a", 1, {50});
+  EXPECT_EQ(applied.HigherThan("a", 1, {100}), 3);
+  EXPECT_EQ(applied.HigherThan("a", 1, {}), 3);
+  EXPECT_EQ(applied.HigherThan("a", 1, {101}), std::nullopt);
+}
+
+TEST(AppliedGenerationsTest, OnlyTheLastRemovedResourcesStayKnown) {
+  AppliedGenerations applied;
+  for (int id = 0; id <= 100'000; ++id) {
+    applied.Note(std::to_string(id), 2, {});
+    applied.NoteRemoval(std::to_string(id));
+  }
+  EXPECT_EQ(applied.HigherThan("0", 1, {}), std::nullopt);
+  EXPECT_EQ(applied.HigherThan("1", 1, {}), 2);
 }
 
 }  // namespace

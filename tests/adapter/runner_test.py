@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import shutil
 import signal
 import sys
@@ -87,15 +88,13 @@ class RunnerTest(unittest.TestCase):
 
     def test_a_successor_applies_a_new_resource_beside_commands_that_timed_out(self):
         site, script = self.site, RECORD + "case $input in *do-hang*) exec sleep 600;; esac"
-        # A Database does not require this adapter.
-        for kind in ("Zone", "Database"):
-            first = site.runner(script, "--timeout=50ms", "--backoff=1h", kind=kind)
-            for number in range(2):
-                site.report(site.create(f"do-hang-{number}", kind))
-            first.terminate()
-            first.wait(60)
-            site.runner(script, "--parallel=2", kind=kind)
-            self.assertEqual(site.message(site.create("healthy", kind)), "")
+        first = site.runner(script, "--timeout=50ms", "--backoff=1h")
+        for number in range(2):
+            site.report(site.create(f"do-hang-{number}"))
+        first.terminate()
+        first.wait(60)
+        site.runner(script, "--parallel=2")
+        self.assertEqual(site.message(site.create("healthy")), "")
 
     def test_it_retries_a_failure_and_resyncs_a_success(self):
         self.site.create("zone")
@@ -130,17 +129,31 @@ class RunnerTest(unittest.TestCase):
         self.assertEqual(site.report(zones[1])["conditions"][0]["status"], "True")
         self.assertTrue(is_alive(children[0]))
 
-    def test_another_credential_gets_a_warning(self):
-        site, warning = self.site, "not the adapter's token"
-        self.assertNotIn(warning, site.log(site.runner("true")))
-        site.token = OPERATOR
-        self.assertIn(warning, site.log(site.runner("true")))
+    def test_runners_with_different_credentials_share_the_lease(self):
+        site = self.site
+        admin = site.runner(RECORD, "--lease-ttl=1h", token=OPERATOR)
+        self.assertIn("standing by", site.log(site.runner(RECORD)))
+        site.report(site.create("first"))
+        admin.terminate()
+        self.assertEqual(admin.wait(60), 0)
+        site.report(site.create("second"))
+        self.assertEqual(self.runs("apply"), [("first", 1), ("second", 1)])
 
-    def test_an_adapter_that_the_kind_does_not_require_gets_a_warning(self):
-        site, warning = self.site, "does not list this adapter in required_adapters"
-        site.token = site.new_token("dns", kinds=["Zone", "Database"])["token"]
-        self.assertNotIn(warning, site.log(site.runner("true")))
-        self.assertIn(warning, site.log(site.runner("true", kind="Database")))
+    def test_a_hangup_ends_the_commands_and_releases_the_lease(self):
+        site = self.site
+        self.addCleanup(signal.signal, signal.SIGHUP, signal.signal(signal.SIGHUP, signal.SIG_DFL))
+        site.create("zone")
+        runner = site.runner("trap 'echo >>ended; exit' TERM; echo >>began; sleep 60 & wait",
+                             "--lease-ttl=1h")
+        site.lines("began", 1)
+        runner.send_signal(signal.SIGHUP)
+        self.assertEqual((runner.wait(60), len(site.lines("ended"))), (0, 1))
+        signal.signal(signal.SIGHUP, signal.SIG_IGN)
+        under_nohup = site.runner("true", "--lease-ttl=1h")
+        self.assertNotIn("standing by", site.log(under_nohup))
+        under_nohup.send_signal(signal.SIGHUP)
+        site.report(site.create("later"))
+        self.assertIsNone(under_nohup.poll())
 
     def test_a_resource_that_waits_for_its_deletion_is_applied(self):
         domain = self.site.create("domain", "Domain")
@@ -189,23 +202,36 @@ class RunnerTest(unittest.TestCase):
         self.assertEqual(site.deliver(late), 409)
         self.assertEqual(site.call(f"{zone}/statuses")["items"], [])
 
-    def test_a_restored_generation_is_applied_again(self):
-        site, zone = self.site, self.site.create("zone")
+    def test_a_generation_that_fell_is_not_applied_until_somebody_changes_it(self):
+        site = self.site
+        zone, deleted = site.create("zone", size=20), site.create("deleted")
         site.runner(RECORD, "--parallel=1", "--lease-ttl=1h")
         site.report(zone)
+        site.report(deleted)
         site.replicas[0].send_signal(signal.SIGSTOP)
+        os.waitpid(site.replicas[0].pid, os.WUNTRACED)
         shutil.copytree(site.root / "data", site.root / "backup")
         site.replicas[0].send_signal(signal.SIGCONT)
-        site.patch(zone, size=2)
-        site.report(zone)
+        for size in (100, 200, 500):
+            site.patch(zone, size=size)
+            site.report(zone)
+        site.call(deleted, "DELETE")
+        until(lambda: site.call(deleted) is None, "the zone is removed")
+        before = self.runs("apply")
         site.replicas[0].kill()
         site.replicas[0].wait()
-        site.store = ["--data-dir=backup"]
+        # No server can tell that a disk was rolled back together with all that it remembers.
+        shutil.rmtree(site.root / "data")
+        (site.root / "backup").rename(site.root / "data")
         site.serve(site.ports[0])
-        for name in ("later", "last"):
-            site.report(site.create(name))
-        self.assertEqual([number for name, number in self.runs("apply") if name == "zone"],
-                         [1, 2, 1])
+        until(lambda: self.runs("apply") != before or all(map(site.message, (zone, deleted))),
+              "the runner has looked at both zones")
+        site.report(site.create("other"))
+        self.assertEqual(self.runs("apply"), [*before, ("other", 1)])
+        self.assertIn("back to generation 1 after generation 4", site.message(zone))
+        site.patch(zone, size=500)
+        self.assertEqual(site.message(zone), "")
+        self.assertEqual(self.runs("apply")[-1], ("zone", 2))
 
     def test_a_resource_with_a_lost_write_is_left_alone_until_a_person_decides(self):
         site = self.site
@@ -273,6 +299,7 @@ class RunnerTest(unittest.TestCase):
     def test_wrong_use_runs_nothing(self):
         for words, cause in {"other --kind Zone -- true": 'cannot report on zones as "other"',
                              "dns --kind Zoo -- true": "has no kind",
+                             "dns --kind Database -- true": 'add "dns" to its required_adapters',
                              "dns --kind Zone -- ./operator": "not an executable file",
                              "dns --kind Zone true": "after `--`",
                              "dns --kind Zone --parallel 0 -- true": "from 1 to 64",

@@ -8,11 +8,11 @@
 #include "api/cli/adapter/reaper.h"
 #include "api/cli/adapter/runner.h"
 #include "api/common/json_path.h"
+#include "api/common/quoting.h"
 #include "api/common/runner_lease.h"
 #include "api/dispatch/flag.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
-#include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 #include "projections/statuses/keys.h"
@@ -76,6 +76,7 @@ absl::StatusOr<Settings> SettingsOf(const RunFlags& flags) {
   settings.parallel = flags.parallel;
   settings.ignores_children = flags.ignores_children;
   ASSIGN_OR_RETURN(settings.server, AuthorizedRequest(flags.server, ""));
+  settings.server.headers.emplace_back(kAdapterHeader, PercentEncode(settings.adapter));
   return settings;
 }
 
@@ -91,24 +92,26 @@ absl::Status CheckMayReport(resources::ResourceClient& client, const Settings& s
         absl::StrFormat("this credential cannot report on %s as \"%s\"; see `halo whoami`",
                         settings.kind.plural, settings.adapter));
   }
-  if (std::ranges::all_of(grants, [](const Grant& grant) { return grant.adapter.empty(); })) {
-    engine::Log(engine::Severity::kWarning,
-                "this credential is not the adapter's token, so runners with another credential "
-                "may work at the same time",
-                {{"adapter", settings.adapter}});
-  }
   return absl::OkStatus();
 }
 
-void WarnUnlessRequired(resources::ResourceClient& client, const Settings& settings) {
-  const JsonValue definition = client.DefinitionOf(settings.kind);
-  if (!TextAt(definition, "kind").empty() &&
-      std::ranges::count(NamesAt(definition, "required_adapters"), settings.adapter) == 0) {
-    engine::Log(engine::Severity::kWarning,
-                "the kind does not list this adapter in required_adapters, so Halo removes its "
-                "resources without waiting for `delete`, and what the command has made stays",
-                {{"adapter", settings.adapter}, {"kind", settings.kind.kind}});
+// Halo would remove the resources without waiting for `delete`, and the real things would stay.
+absl::Status CheckRequired(resources::ResourceClient& client, const Settings& settings) {
+  // A server shows no definitions to a caller without a credential.
+  if (client.Me().is_null()) {
+    return absl::OkStatus();
   }
+  const JsonValue definition = client.DefinitionOf(settings.kind);
+  if (TextAt(definition, "kind").empty()) {
+    return absl::UnavailableError("cannot read the definition of the kind " + settings.kind.kind);
+  }
+  if (std::ranges::count(NamesAt(definition, "required_adapters"), settings.adapter) == 0) {
+    return absl::FailedPreconditionError(
+        absl::StrFormat("the kind %s does not require this adapter, so no `delete` would run; add "
+                        "\"%s\" to its required_adapters",
+                        settings.kind.kind, settings.adapter));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status RunAdapter(const RunFlags& flags, Format /*format*/, std::ostream& /*out*/) {
@@ -122,7 +125,7 @@ absl::Status RunAdapter(const RunFlags& flags, Format /*format*/, std::ostream& 
   settings.kind = *kind;
   settings.lease = RunnerLeaseName(settings.adapter, kind->plural);
   RETURN_IF_ERROR(CheckMayReport(client, settings));
-  WarnUnlessRequired(client, settings);
+  RETURN_IF_ERROR(CheckRequired(client, settings));
   RunUntilStopped(settings, client);
 }
 

@@ -13,8 +13,8 @@ namespace {
   while (true) {
     siginfo_t received{};
     const int number = sigwaitinfo(&signals, &received);
-    // The terminal sends its signals to both processes.
-    if (number > 0 && number != SIGCHLD && received.si_code != SI_KERNEL) {
+    // The terminal sends Ctrl-C to both processes, but a hangup only to this one.
+    if (number == SIGHUP || (number > 0 && number != SIGCHLD && received.si_code != SI_KERNEL)) {
       kill(runner, number);
     }
     int status = 0;
@@ -38,7 +38,7 @@ void LeaveOrphansToReaper() {
   sigset_t signals;
   sigset_t before;
   sigemptyset(&signals);
-  for (const int number : {SIGTERM, SIGINT, SIGCHLD}) {
+  for (const int number : {SIGTERM, SIGINT, SIGHUP, SIGCHLD}) {
     sigaddset(&signals, number);
   }
   sigprocmask(SIG_BLOCK, &signals, &before);

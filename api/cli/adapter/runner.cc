@@ -20,9 +20,22 @@ namespace {
 
 using resources::Sighting;
 
+JsonValue ConditionOfAdapter(const std::string& adapter, const JsonValue& resource) {
+  return ConditionIn(ValueAt(resource, "status"), projections::AdapterConditionType(adapter));
+}
+
+// A runner that stands by learns from the reports what the others have applied.
+void NoteApplied(const std::string& adapter, const JsonValue& resource,
+                 AppliedGenerations& applied) {
+  const std::string id = TextAt(resource, "id");
+  const JsonValue condition = ConditionOfAdapter(adapter, resource);
+  if (const auto time = engine::ParseTimestamp(TextAt(condition, "last_updated_time"))) {
+    applied.Note(id, static_cast<std::int64_t>(NumberAt(condition, "observed_generation")), *time);
+  }
+}
+
 Reported ReportedBy(const std::string& adapter, const JsonValue& resource) {
-  const JsonValue condition =
-      ConditionIn(ValueAt(resource, "status"), projections::AdapterConditionType(adapter));
+  const JsonValue condition = ConditionOfAdapter(adapter, resource);
   if (ValueAt(condition, "observed_generation") != ValueAt(resource, "generation")) {
     return Reported::kNothing;
   }
@@ -40,11 +53,12 @@ std::string PathOfNames(const JsonValue& resource) {
 }
 
 void Enqueue(const std::string& adapter, const std::vector<Sighting>& sightings, bool is_whole_list,
-             WorkQueue& queue) {
+             WorkQueue& queue, AppliedGenerations& applied) {
   std::set<std::string> gone = is_whole_list ? queue.Ids() : std::set<std::string>();
   std::vector<Observation> present;
   for (const auto& [type, resource] : sightings) {
     const std::string id = TextAt(resource, "id");
+    NoteApplied(adapter, resource, applied);
     if (type == Sighting::Type::kRemoved) {
       gone.insert(id);
       continue;
@@ -64,6 +78,7 @@ void Enqueue(const std::string& adapter, const std::vector<Sighting>& sightings,
   }
   for (const std::string& id : gone) {
     queue.Remove(id);
+    applied.NoteRemoval(id);
   }
 }
 
@@ -81,13 +96,13 @@ std::set<std::string> KindsRelatedTo(const resources::Kind& kind,
   return related;
 }
 
-void Lead(const Settings& settings, engine::Term& term, const std::string& token,
-          WorkQueue& queue) {
+void Lead(const Settings& settings, engine::Term& term, const std::string& token, WorkQueue& queue,
+          AppliedGenerations& applied) {
   queue.Open();
   const engine::Term::Signal closer = term.OnEnd([&queue] { queue.Close(); });
   std::vector<engine::Thread> workers(settings.parallel);
   for (engine::Thread& worker : workers) {
-    worker = engine::Thread("worker", [&] { Work(settings, term, token, queue); });
+    worker = engine::Thread("worker", [&] { Work(settings, term, token, queue, applied); });
   }
 }
 
@@ -110,7 +125,7 @@ class Runner {
     for (engine::Duration pause = resources::kFirstPause; !has_failed_;) {
       const absl::Status ended =
           resources::Follow(client, request, [this](const std::vector<Sighting>& sightings) {
-            Enqueue(settings_.adapter, sightings, !is_watching_, queue_);
+            Enqueue(settings_.adapter, sightings, !is_watching_, queue_, applied_);
             is_watching_ = true;
             Campaign();
             return true;
@@ -151,7 +166,7 @@ class Runner {
                                                 .may_lead = [this] { return is_watching_.load(); }},
                        [this](engine::Term& term) {
                          const engine::MutexLock leading(leading_);
-                         Lead(settings_, term, leases_.token(), queue_);
+                         Lead(settings_, term, leases_.token(), queue_, applied_);
                        });
     }
   }
@@ -165,6 +180,7 @@ class Runner {
 
   const Settings& settings_;
   WorkQueue queue_;
+  AppliedGenerations applied_;
   RemoteLeases leases_;
   std::atomic<bool> is_watching_ = false;
   std::atomic<bool> has_failed_ = false;
@@ -180,6 +196,11 @@ void RunUntilStopped(const Settings& settings, resources::ResourceClient& client
   sigemptyset(&stops);
   sigaddset(&stops, SIGTERM);
   sigaddset(&stops, SIGINT);
+  // Under `nohup` the signal is ignored, and blocking it would undo that.
+  struct sigaction hangup = {};
+  if (sigaction(SIGHUP, nullptr, &hangup) == 0 && hangup.sa_handler != SIG_IGN) {
+    sigaddset(&stops, SIGHUP);
+  }
   pthread_sigmask(SIG_BLOCK, &stops, nullptr);
   std::signal(SIGPIPE, SIG_IGN);
   engine::SetLogLevel(engine::Severity::kInfo);
@@ -187,8 +208,10 @@ void RunUntilStopped(const Settings& settings, resources::ResourceClient& client
   const engine::Thread watcher("watcher", [&] { runner.Watch(client); });
   int number = 0;
   sigwait(&stops, &number);
-  // Another Ctrl-C ends the process at once. Supervisors such as `timeout` send SIGTERM twice.
+  // Another Ctrl-C ends the process at once. Supervisors such as `timeout` send SIGTERM twice,
+  // and a closed terminal sends SIGHUP twice.
   sigdelset(&stops, SIGTERM);
+  sigdelset(&stops, SIGHUP);
   pthread_sigmask(SIG_UNBLOCK, &stops, nullptr);
   runner.Exit();
 }

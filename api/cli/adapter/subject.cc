@@ -120,6 +120,10 @@ bool Subject::HasSuccess() const {
   return TextAt(CurrentCondition(goal()), "status") == "True";
 }
 
+engine::Timestamp Subject::reported_at() const {
+  return engine::ParseTimestamp(TextAt(report, "last_report_time")).value_or(engine::Timestamp());
+}
+
 std::string Subject::Input() const {
   JsonObject targets;
   for (const auto& [type, references] : MapAt(resource, "references")) {

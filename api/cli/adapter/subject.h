@@ -29,6 +29,8 @@ struct Subject {
   // Returns the adapter's condition of that type, or null unless it is about this generation.
   JsonValue CurrentCondition(std::string_view type) const;
   bool HasSuccess() const;
+  // Returns the time of the adapter's report, or zero without one.
+  engine::Timestamp reported_at() const;
 
   // Returns the command's standard input.
   std::string Input() const;

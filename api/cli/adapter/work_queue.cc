@@ -138,7 +138,6 @@ std::optional<Job> WorkQueue::Take(engine::Deadline deadline) {
       entry.has_changed = entry.has_new_report = false;
       Job& job = entry.job;
       job.generation = entry.must_run ? 0 : job.generation;
-      job.is_fresh = choice.lane == kFresh;
       job.is_early = entry.failures > 0 && now < entry.retry_at;
       job.namesake = NamesakeBefore(entry);
       running_[job.id] = {choice.lane, entry.seen.name, job.namesake.empty()};

@@ -46,7 +46,6 @@ struct Job {
   std::size_t hash_of_other_reports = 0;
 
   // Take sets the rest.
-  bool is_fresh = false;
   bool is_early = false;      // The backoff has not ended yet.
   std::string namesake = {};  // No command may run, because the resource with this id goes first.
 };

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <absl/strings/str_format.h>
+
 #include "api/cli/adapter/connection.h"
 #include "api/cli/adapter/subject.h"
 #include "api/cli/adapter/subprocess.h"
@@ -70,7 +72,7 @@ JsonArray ConditionsOf(const Subject& subject, const RunResult& result) {
 }
 
 // The real thing may be newer than the restored resource, and a person must say which is right.
-bool IsHeld(const Subject& subject, Job& job) {
+bool IsHeld(const Subject& subject, Job& job, AppliedGenerations& applied) {
   const bool is_news = std::exchange(job.lost_write, subject.lost_write) != subject.lost_write;
   if (subject.lost_write.empty()) {
     return false;
@@ -78,12 +80,14 @@ bool IsHeld(const Subject& subject, Job& job) {
   const bool is_listed = subject.lost_write != kLostWriteUnknown;
   if (is_listed) {
     job.generation = 0;  // The command runs after the decision, whatever the old report says.
+    applied.Forget(job.id);
   }
   if (is_news) {
     engine::Log(engine::Severity::kWarning,
                 is_listed ? "the resource is left alone until `halo recover` applies or dismisses "
                             "its lost write"
-                          : "the resource is left alone until the server knows its lost writes",
+                          : "the resource is left alone until the server knows its lost writes, or "
+                            "its restore is confirmed",
                 {{"name", TextAt(subject.resource, "name")},
                  {"id", job.id},
                  {"lost_write", subject.lost_write}});
@@ -93,18 +97,27 @@ bool IsHeld(const Subject& subject, Job& job) {
 
 class Worker {
  public:
-  Worker(const Settings& settings, engine::Term& term, const std::string& token, WorkQueue& queue)
+  Worker(const Settings& settings, engine::Term& term, const std::string& token, WorkQueue& queue,
+         AppliedGenerations& applied)
       : settings_(settings),
         term_(term),
         token_(token),
         queue_(queue),
+        applied_(applied),
         connection_(settings.server) {}
 
   absl::StatusOr<JobEnd> Handle(Job& job) {
     const Getter get = [this](const std::string& path) { return Send("GET", path); };
     ASSIGN_OR_RETURN(Subject subject, ReadSubject(settings_, get, job.id));
-    if (GUARD_AGAINST("adapter.lost-write", IsHeld(subject, job))) {
+    if (GUARD_AGAINST("adapter.lost-write", IsHeld(subject, job, applied_))) {
       return JobEnd::kHeld;
+    }
+    const auto higher =
+        applied_.HigherThan(job.id, subject.generation(),
+                            subject.HasSuccess() ? subject.reported_at() : engine::Timestamp());
+    if (GUARD_AGAINST("adapter.generation-fell", higher.has_value())) {
+      job.generation = 0;
+      return RefuseOlderState(subject, higher.value_or(0));
     }
     if (GUARD_AGAINST("adapter.skips-done", subject.HasSuccess()) &&
         GUARD("adapter.restored", job.generation == subject.generation())) {
@@ -115,12 +128,6 @@ class Worker {
       }
     }
     job.generation = 0;
-    // The watch shows no reports of an adapter that the kind does not require.
-    const bool has_timed_out =
-        TextAt(subject.CurrentCondition("Available"), "reason") == kTimedOutReason;
-    if (job.is_fresh && GUARD_AGAINST("adapter.stored-timeout", has_timed_out)) {
-      return JobEnd::kTimedOut;
-    }
     if (GUARD_AGAINST("adapter.namesake-first", !job.namesake.empty())) {
       return Wait(subject, "the earlier resource of this name, " + job.namesake + ", goes first");
     }
@@ -141,6 +148,7 @@ class Worker {
   absl::StatusOr<JobEnd> Run(const Subject& subject, Job& job) {
     RETURN_IF_ERROR(CheckMayRun(subject));
     LogAbout(subject, engine::Severity::kInfo, "the command starts");
+    applied_.Note(job.id, subject.generation(), subject.reported_at());
     RunResult result = RunCommand(InvocationFor(subject));
     RETURN_IF_ERROR(CheckMayRun(subject));
     RETURN_IF_ERROR(Report(subject, result));
@@ -158,6 +166,19 @@ class Worker {
     const JsonValue stored = subject.CurrentCondition(subject.goal());
     if (stored.is_null() || (TextAt(stored, "reason") == kNotYetReason &&
                              TextAt(stored, "message") != result.message)) {
+      RETURN_IF_ERROR(Report(subject, result));
+    }
+    return JobEnd::kHeld;
+  }
+
+  // The failure replaces the restored report, which would call the resource reconciled.
+  absl::StatusOr<JobEnd> RefuseOlderState(const Subject& subject, std::int64_t applied) {
+    if (TextAt(subject.CurrentCondition(subject.goal()), "reason") != kGenerationFellReason) {
+      RunResult result{
+          kGenerationFellReason,
+          absl::StrFormat("the store went back to generation %d after generation %d was applied; "
+                          "correct the resource, or restart the runners to apply it as it is",
+                          subject.generation(), applied)};
       RETURN_IF_ERROR(Report(subject, result));
     }
     return JobEnd::kHeld;
@@ -254,14 +275,15 @@ class Worker {
   engine::Term& term_;
   const std::string& token_;
   WorkQueue& queue_;
+  AppliedGenerations& applied_;
   Connection connection_;
 };
 
 }  // namespace
 
-void Work(const Settings& settings, engine::Term& term, const std::string& token,
-          WorkQueue& queue) {
-  Worker worker(settings, term, token, queue);
+void Work(const Settings& settings, engine::Term& term, const std::string& token, WorkQueue& queue,
+          AppliedGenerations& applied) {
+  Worker worker(settings, term, token, queue, applied);
   while (std::optional<Job> job = queue.Take()) {
     const absl::StatusOr<JobEnd> end = worker.Handle(*job);
     // A 404 may come from a balancer, so only the watch removes a resource from the queue.

@@ -26,7 +26,7 @@ LeaseNamespaces NamespacesOfAdapter(const std::string& adapter,
   const auto add = [&](const Grant& grant) {
     Caller runner;
     SetGrants({grant}, Access::kReport, runner);
-    namespaces[LeaseNamespaceOf(runner)] = grant.tenant;
+    namespaces[LeaseNamespaceOf(runner, adapter)] = grant.tenant;
   };
   add({.role = "admin"});
   for (const ServiceToken& token : tokens) {

@@ -31,7 +31,7 @@ bool IsLeaseTtl(engine::Duration ttl) {
 
 absl::StatusOr<LeaseRequest> ReadLeaseRequest(const Call& call) {
   LeaseRequest asked;
-  ASSIGN_OR_RETURN(asked.lease, ClientLeaseName(call.caller, call.request->PathParameter("name")));
+  ASSIGN_OR_RETURN(asked.lease, ClientLeaseName(call, call.request->PathParameter("name")));
   const JsonFields body = JsonFields::OfBody(call.request->body(), kMaxLeaseBodyBytes);
   body.RefuseUnknown({"holder", "ttl", "token"});
   asked.holder = body.RequiredText("holder");
@@ -61,7 +61,7 @@ absl::StatusOr<LeaseRequest> ReadLeaseRequest(const Call& call) {
 absl::StatusOr<bool> ReserveLeaseName(engine::KeyValue& rows, const Call& call,
                                       const std::string& lease) {
   const engine::Deadline deadline = call.request->deadline();
-  const std::string prefix = "lease-slot/" + LeaseNamespaceOf(call.caller);
+  const std::string prefix = "lease-slot/" + LeaseNamespaceOf(call);
   const std::size_t first = engine::ReadU16(engine::Sha256Of(lease));
   for (std::size_t probe = 0; probe < kMaxLeaseNames; ++probe) {
     const std::string key = prefix + std::to_string((first + probe) % kMaxLeaseNames);
@@ -124,8 +124,7 @@ absl::StatusOr<Response> PutLease(Store& store, const Call& call) {
 
 absl::StatusOr<Response> ReleaseLease(Store& store, const Call& call) {
   const Request& request = *call.request;
-  ASSIGN_OR_RETURN(const std::string lease,
-                   ClientLeaseName(call.caller, request.PathParameter("name")));
+  ASSIGN_OR_RETURN(const std::string lease, ClientLeaseName(call, request.PathParameter("name")));
   ASSIGN_OR_RETURN(const ClientTerm term,
                    ClientTerm::Parse(QueryValue(request, "token").value_or("")));
   RETURN_IF_ERROR(store.engine().leases().Release(term.FenceOn(lease), request.deadline()));
