@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "engine/base/bytes.h"
+#include "engine/base/sha256.h"
+
 namespace projections {
 namespace {
 
@@ -42,6 +45,11 @@ std::vector<std::string_view> GroupIdsOfMember(const Directory& directory, std::
 bool StartsWithHexDigits(std::string_view id, std::size_t count) {
   return id.size() >= count &&
          id.substr(0, count).find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+
+bool HasDeletedName(const Directory& directory, const std::string& shard) {
+  return directory.Lookup<GroupMembersTable>(GroupMembersTable::KeyFor(kFormerNameGroup, shard)) !=
+         nullptr;
 }
 
 }  // namespace
@@ -163,9 +171,25 @@ std::vector<std::string_view> Directory::FormerNamesOf(std::string_view user_id)
   return names;
 }
 
+bool Directory::WasUserDeleted(std::string_view canonical_name) const {
+  return HasDeletedName(*this, DeletedUserShard(canonical_name));
+}
+
+bool Directory::WasGroupDeleted(std::string_view name_or_external_id) const {
+  return HasDeletedName(*this, DeletedGroupShard(name_or_external_id));
+}
+
 std::size_t Directory::CountMemberships() const {
   return tree<DirectoryIndex<schemas::GroupMembers>>().size() -
          CountShards(std::string("members/") + kFormerNameGroup);
+}
+
+std::string DeletedUserShard(std::string_view canonical_name) {
+  return "user-" + engine::ToHex(engine::Sha256Of(canonical_name));
+}
+
+std::string DeletedGroupShard(std::string_view name_or_external_id) {
+  return "group-" + engine::ToHex(engine::Sha256Of(name_or_external_id));
 }
 
 std::string_view MemberShardOf(std::string_view user_id) {

@@ -88,6 +88,11 @@ struct Directory final : KeyedImage<DirectoryStream> {
   const schemas::DirectoryUser* FormerHolderOf(std::string_view canonical_name) const;
   std::vector<std::string_view> FormerNamesOf(std::string_view user_id) const;
 
+  // These say whether the provider has deleted a user or a group of that name. The answer counts
+  // only while nothing else has the name.
+  bool WasUserDeleted(std::string_view canonical_name) const;
+  bool WasGroupDeleted(std::string_view name_or_external_id) const;
+
   std::size_t CountActiveUsers() const { return counted(); }
   std::size_t CountMemberships() const;
 };
@@ -95,6 +100,11 @@ struct Directory final : KeyedImage<DirectoryStream> {
 // A former name is kept as the only shard, "", of a group that does not exist. The group's id is
 // this and the canonical name, and its member is the user.
 inline constexpr char kFormerNameGroup[] = "former-name:";
+
+// A deleted name is kept as a shard of the group whose id is just kFormerNameGroup. These return
+// the shard, which is also its only member. It has a hash of the name, so that it names nobody.
+std::string DeletedUserShard(std::string_view canonical_name);
+std::string DeletedGroupShard(std::string_view name_or_external_id);
 
 // These return the two shards of a group in which the user can be. The coarse one sorts first.
 std::string_view MemberShardOf(std::string_view user_id);

@@ -48,6 +48,10 @@ void DraftFormerName(DirectoryDrafts& drafts, std::string_view name,
   DraftMemberShard(drafts, std::string(kFormerNameGroup).append(name), "", holder);
 }
 
+void DraftDeletedName(DirectoryDrafts& drafts, const std::string& shard) {
+  DraftMemberShard(drafts, kFormerNameGroup, shard, {std::string_view(shard)});
+}
+
 void DraftGroupRecord(DirectoryDrafts& drafts, const DirectoryGroup& group) {
   drafts.footprint.Write(GroupNameFact(group.canonical_name));
   if (const auto* old = drafts.directory.FindGroup(group.id)) {
@@ -176,6 +180,9 @@ void DirectoryDrafts::PutUser(const DirectoryUser& user) {
   if (directory.FormerHolderOf(user.canonical_name) != nullptr) {
     DraftFormerName(*this, user.canonical_name, {});
   }
+  if (directory.WasUserDeleted(user.canonical_name)) {
+    DraftMemberShard(*this, kFormerNameGroup, DeletedUserShard(user.canonical_name), {});
+  }
   if (const auto* old = directory.FindUser(user.id);
       old != nullptr && schemas::Text(old->canonical_name()) != user.canonical_name) {
     DraftFormerName(*this, schemas::Text(old->canonical_name()), {std::string_view(user.id)});
@@ -233,7 +240,8 @@ MemberChanges DirectoryDrafts::PutGroupInPart(const DirectoryGroup& group,
   return part;
 }
 
-void DirectoryDrafts::RemoveUser(const DirectoryUser& user, engine::Timestamp now) {
+void DirectoryDrafts::RemoveUser(const DirectoryUser& user, engine::Timestamp now,
+                                 bool may_come_back) {
   footprint.Write(UserNameFact(user.canonical_name));
   footprint.ReadPrefix(GroupNameFact(""));
   for (const schemas::DirectoryGroup* record : directory.GroupsOf(user.id)) {
@@ -241,8 +249,15 @@ void DirectoryDrafts::RemoveUser(const DirectoryUser& user, engine::Timestamp no
     group.Touch(now);
     PutGroup(group, {.removed = {user.id}});
   }
+  std::set<std::string_view> names = {std::string_view(user.canonical_name)};
   for (const std::string_view name : directory.FormerNamesOf(user.id)) {
     DraftFormerName(*this, name, {});
+    names.insert(name);
+  }
+  for (const std::string_view name : names) {
+    if (!may_come_back) {
+      DraftDeletedName(*this, DeletedUserShard(name));
+    }
   }
   DraftDirectoryKey<DirectoryUserTable>(*this, DirectoryUserTable::KeyFor(user.id));
 }
@@ -256,6 +271,11 @@ bool DirectoryDrafts::RemoveGroup(const DirectoryGroup& group) {
   }
   if (shards.size() > kMostShards) {
     return false;
+  }
+  for (const std::string& name : std::set{group.name, group.external_id}) {
+    if (!name.empty()) {
+      DraftDeletedName(*this, DeletedGroupShard(name));
+    }
   }
   DraftDirectoryKey<DirectoryGroupTable>(*this, DirectoryGroupTable::KeyFor(group.id));
   return true;

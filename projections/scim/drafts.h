@@ -51,9 +51,11 @@ struct DirectoryDrafts {
   // Does the same for as many changes as one transaction should carry, removals first, and returns
   // them. It takes all if the group has coarse shards. It takes ids of no user, but skips them.
   MemberChanges PutGroupInPart(const DirectoryGroup& group, const MemberChanges& members);
-  // Also takes the user out of all groups, which get a new version.
-  void RemoveUser(const DirectoryUser& user, engine::Timestamp now);
-  // Returns false if it removed only as many members as one transaction should carry.
+  // Also takes the user out of all groups, which get a new version. The user's names count as
+  // deleted from then on, unless she may come back.
+  void RemoveUser(const DirectoryUser& user, engine::Timestamp now, bool may_come_back = false);
+  // Returns false if it removed only as many members as one transaction should carry. Otherwise the
+  // group's name and external id count as deleted from then on.
   bool RemoveGroup(const DirectoryGroup& group);
 
   const Directory& directory;

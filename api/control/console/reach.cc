@@ -12,7 +12,7 @@ class CensusCache {
  public:
   CensusFigures Get(const ConsoleCall& call) {
     const engine::Digest devices = call.view.Find(schemas::kDevicesStream)->digest;
-    const engine::Digest directory = call.fleet.provisioning.is_authoritative
+    const engine::Digest directory = call.fleet.provisioning.HasDirectory(call.view)
                                          ? call.view.Find(schemas::kDirectoryStream)->digest
                                          : engine::Digest::kEmpty;
     engine::MutexLock lock(mutex_);

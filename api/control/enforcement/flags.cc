@@ -129,11 +129,9 @@ std::variant<Evaluation, Response> PrepareEvaluation(Provisioning provisioning, 
   } else if (evaluation.user.empty()) {
     return EvaluationFailure(*call.request, 400, "TARGETING_KEY_MISSING",
                              "targetingKey must name the user");
-  } else if (GUARD_AGAINST("flags.directory-wins", provisioning.is_authoritative)) {
-    evaluation.groups.clear();
-    if (!provisioning.Admits(*view.ptr(), evaluation.user, &evaluation.groups).ok()) {
-      return StateUnavailable();
-    }
+  } else if (GUARD_AGAINST("flags.directory-wins", provisioning.HasDirectory(*view.ptr())) &&
+             !provisioning.CorrectGroups(*view.ptr(), evaluation.user, evaluation.groups).ok()) {
+    return StateUnavailable();
   }
   // Each rule goes through all groups, so the others are dropped once.
   evaluation.groups = NamedGroups(*call.policy.good, std::move(evaluation.groups));

@@ -40,10 +40,11 @@ policy::Names NamesInJoinedLines(const Request& request, const policy::Policy& p
   return names;
 }
 
-absl::StatusOr<std::vector<policy::Names>> StoredGroups(const std::string& user, bool has_directory,
+absl::StatusOr<std::vector<policy::Names>> StoredGroups(const std::string& user,
+                                                        Provisioning provisioning,
                                                         const engine::View& view) {
   std::vector<policy::Names> lists;
-  if (GUARD_AGAINST("check.directory-groups", has_directory)) {
+  if (GUARD_AGAINST("check.directory-groups", provisioning.HasDirectory(view))) {
     constexpr Provisioning kWithGroups{.is_enabled = true, .is_authoritative = true};
     RETURN_IF_ERROR(kWithGroups.Admits(view, user, &lists.emplace_back()).status());
   }
@@ -56,6 +57,7 @@ absl::StatusOr<std::vector<policy::Names>> StoredGroups(const std::string& user,
     if (GUARD_AGAINST("check.device-groups", devices->IsLive(*device, now)) ||
         GUARD_AGAINST("check.newest-device", device == *newest)) {
       lists.push_back(projections::TextsOf(*device->groups()));
+      RETURN_IF_ERROR(provisioning.CorrectGroups(view, user, lists.back()));
     }
   }
   return lists;
@@ -89,11 +91,12 @@ absl::StatusOr<std::vector<policy::Names>> PossibleGroups(const Request& request
   }
   policy::Names groups = ProxyGroups(request, &policy);
   if (groups.empty()) {
-    return StoredGroups(canonical_user, provisioning.is_enabled, view);
+    return StoredGroups(canonical_user, provisioning, view);
   }
   const policy::Names joined = NamesInJoinedLines(request, policy);
   if (GUARD_AGAINST("check.joined-groups", !joined.empty())) {
     groups.insert(groups.end(), joined.begin(), joined.end());
+    RETURN_IF_ERROR(provisioning.CorrectGroups(view, canonical_user, groups));
     lists.push_back(std::move(groups));
   }
   return lists;

@@ -222,7 +222,8 @@ class ErasureDrafter {
     for (const auto* entry : entries) {
       if (subject_.Is(Text(entry->table().name())) && HasRoom(1)) {
         projections::DirectoryDrafts{*image, context_.footprint, drafts_.records}.RemoveUser(
-            projections::DirectoryUser::From(entry->table()), context_.clock);
+            projections::DirectoryUser::From(entry->table()), context_.clock,
+            /*may_come_back=*/entry->table().active());
       }
     }
     return absl::OkStatus();

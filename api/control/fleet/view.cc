@@ -9,7 +9,7 @@ namespace api {
 
 absl::StatusOr<FleetView> FleetView::Of(const engine::ViewPtr& view, Provisioning provisioning) {
   FleetView fleet{.view = view, .provisioning = provisioning};
-  if (provisioning.is_authoritative) {
+  if (provisioning.HasDirectory(*view)) {
     RETURN_IF_ERROR(view->Find(schemas::kDirectoryStream)->health);
   }
   ASSIGN_OR_RETURN(fleet.devices, engine::ImageIn<projections::Devices>(*view));
@@ -19,12 +19,9 @@ absl::StatusOr<FleetView> FleetView::Of(const engine::ViewPtr& view, Provisionin
 }
 
 std::vector<std::string> FleetView::GroupsOf(const schemas::Device& device) const {
-  if (!provisioning.is_authoritative) {
-    return projections::TextsOf(*device.groups());
-  }
-  std::vector<std::string> groups;
+  std::vector<std::string> groups = projections::TextsOf(*device.groups());
   // FleetView::Of has checked the stream.
-  provisioning.Admits(*view, schemas::Text(device.user()), &groups).IgnoreError();
+  provisioning.CorrectGroups(*view, schemas::Text(device.user()), groups).IgnoreError();
   return groups;
 }
 

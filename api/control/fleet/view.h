@@ -16,7 +16,7 @@ struct FleetView {
   // Fails if one of the streams is damaged. Only GroupsOf needs `provisioning`.
   static absl::StatusOr<FleetView> Of(const engine::ViewPtr& view, Provisioning provisioning = {});
 
-  // Returns the groups of an authoritative directory, or else those of the enrollment.
+  // Returns the groups of the enrollment, as the directory corrects them.
   std::vector<std::string> GroupsOf(const schemas::Device& device) const;
   // Returns `active`, `unreported`, `expired` or `revoked`.
   std::string_view StateOf(const schemas::Device& device, engine::Timestamp now) const;

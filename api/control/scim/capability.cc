@@ -77,12 +77,14 @@ std::vector<Flag> ScimCapability::Flags() {
       {{"scim-authoritative", "", "halo.scim_authoritative", "",
         "admit only provisioned users, and take their groups from the directory"},
        SwitchTo(is_authoritative)},
+      {{"scim", "", "halo.scim", "", "obey the SCIM directory if the store has one (true)"},
+       SwitchTo(is_on)},
   };
 }
 
 void ScimCapability::Install(Host& host, const SharedParts& shared) const {
   AddDirectoryListings(host, shared.provisioning);
-  if (token_hashes.empty()) {
+  if (!provisioning().is_enabled) {
     return;
   }
   host.admission.AddGate(host.Keep<ScimGate>(token_hashes, shared.limiter));
@@ -93,7 +95,8 @@ void ScimCapability::Install(Host& host, const SharedParts& shared) const {
 }
 
 Family ScimCapability::RouteFamily() const {
-  const auto refuse = [is_off = token_hashes.empty()](const Request&, const RefusalDetail& why) {
+  const auto refuse = [is_off = !provisioning().is_enabled](const Request&,
+                                                            const RefusalDetail& why) {
     if (is_off || why.refusal == Refusal::kNotFound || why.refusal == Refusal::kMethodNotAllowed ||
         why.refusal == Refusal::kUnknownMethod) {
       return ScimError(404, is_off ? kScimIsOff : "no such SCIM endpoint");

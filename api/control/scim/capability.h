@@ -13,12 +13,15 @@ namespace api {
 struct SharedParts;
 
 struct ScimCapability {
-  // SCIM is off if there are none.
+  bool is_on = true;
+  // Without any, this replica takes no changes from the provider.
   std::set<std::string> token_hashes;
   bool is_authoritative = false;
 
   std::vector<Flag> Flags();
-  Provisioning provisioning() const { return {!token_hashes.empty(), is_authoritative}; }
+  Provisioning provisioning() const {
+    return {is_on && !token_hashes.empty(), is_on && is_authoritative, !is_on};
+  }
   void Install(Host& host, const SharedParts& shared) const;
   // Makes the router's own refusals under /scim/v2 SCIM errors.
   Family RouteFamily() const;

@@ -125,7 +125,7 @@ std::vector<std::string> NamesThatLoseAccess(const DirectoryUser* old, const Dir
 }
 
 // A leaver may have gone on logging in under a former name. What was made under it must end too,
-// because a reactivation or a deletion admits that name again.
+// because a reactivation admits that name again.
 void DeprovisionFormerNames(ScimChange& change, const std::string& user_id) {
   constexpr std::size_t kMostNames = 100;  // Each takes a record of every transaction.
   std::vector<std::string>& names = change.outcome.deprovisioned;

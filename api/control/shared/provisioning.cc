@@ -1,5 +1,6 @@
 #include "api/control/shared/provisioning.h"
 
+#include <algorithm>
 #include <set>
 
 #include "api/control/shared/erasures.h"
@@ -39,7 +40,56 @@ std::vector<std::string> NamesAndIdsOfGroups(const projections::Directory& direc
   return {names.begin(), names.end()};
 }
 
+// A login or an enrollment may be older than a removal. The provider need not push all its groups,
+// so those that the directory has never had stay.
+void DropWithdrawnGroups(const projections::Directory& directory, std::string_view user_id,
+                         std::vector<std::string>& groups) {
+  using projections::DirectoryField;
+  const std::vector<std::string> own = NamesAndIdsOfGroups(directory, user_id);
+  std::erase_if(groups, [&](const std::string& group) {
+    return !std::ranges::binary_search(own, group) &&
+           (directory.FindGroup(group, DirectoryField::kName) != nullptr ||
+            directory.FindGroup(group, DirectoryField::kExternalId) != nullptr ||
+            directory.WasGroupDeleted(group));
+  });
+}
+
+void CorrectGroupsOf(const schemas::DirectoryUser& user, const projections::Directory& directory,
+                     bool is_authoritative, std::vector<std::string>& groups) {
+  if (GUARD_AGAINST("directory.groups", is_authoritative)) {
+    groups = NamesAndIdsOfGroups(directory, schemas::Text(user.id()));
+  } else if (!GUARD("directory.withdrawn-groups", groups.empty())) {
+    DropWithdrawnGroups(directory, schemas::Text(user.id()), groups);
+  }
+}
+
 }  // namespace
+
+bool Provisioning::HasDirectory(const engine::View& view) const {
+  if (is_ignored || is_enabled) {
+    return !is_ignored;
+  }
+  const engine::StreamView* stream = view.Find(projections::Directory::kStream);
+  return stream != nullptr &&
+         GUARD_AGAINST("directory.stored",
+                       stream->position != engine::Position::kBeforeFirst || !stream->health.ok());
+}
+
+absl::Status Provisioning::CorrectGroups(const engine::View& view, std::string_view user,
+                                         std::vector<std::string>& groups) const {
+  if (is_authoritative) {
+    groups.clear();
+    return Admits(view, user, &groups).status();
+  }
+  if (!groups.empty() && HasDirectory(view)) {
+    ASSIGN_OR_RETURN(const auto* directory, engine::ImageIn<projections::Directory>(view));
+    if (const auto* known =
+            directory->FindUser(CanonicalUser(user), projections::DirectoryField::kCanonicalName)) {
+      CorrectGroupsOf(*known, *directory, is_authoritative, groups);
+    }
+  }
+  return absl::OkStatus();
+}
 
 absl::StatusOr<bool> Provisioning::Admits(const engine::View& view, std::string_view user,
                                           std::vector<std::string>* groups) const {
@@ -47,7 +97,7 @@ absl::StatusOr<bool> Provisioning::Admits(const engine::View& view, std::string_
   if (GUARD_AGAINST("erasure.locks-out", is_being_erased)) {
     return false;
   }
-  if (!is_enabled) {
+  if (!HasDirectory(view)) {
     return true;
   }
   ASSIGN_OR_RETURN(const auto* directory, engine::ImageIn<projections::Directory>(view));
@@ -56,10 +106,11 @@ absl::StatusOr<bool> Provisioning::Admits(const engine::View& view, std::string_
   if (known == nullptr) {
     const auto* renamed = directory->FormerHolderOf(name);
     return GUARD("directory.unknown", !is_authoritative) &&
-           GUARD("directory.former-name", renamed == nullptr || renamed->active());
+           (renamed != nullptr ? GUARD("directory.former-name", renamed->active())
+                               : GUARD("directory.deleted", !directory->WasUserDeleted(name)));
   }
-  if (groups != nullptr && GUARD_AGAINST("directory.groups", is_authoritative)) {
-    *groups = NamesAndIdsOfGroups(*directory, schemas::Text(known->id()));
+  if (groups != nullptr) {
+    CorrectGroupsOf(*known, *directory, is_authoritative, *groups);
   }
   return GUARD("directory.inactive", known->active());
 }
@@ -68,7 +119,7 @@ absl::StatusOr<bool> Provisioning::Admits(const engine::DecideContext& context,
                                           std::string_view user,
                                           std::vector<std::string>* groups) const {
   context.footprint.Read(projections::UserNameFact(CanonicalUser(user)));
-  if (is_authoritative && groups != nullptr) {
+  if (groups != nullptr) {
     context.footprint.ReadPrefix(projections::GroupNameFact(""));
   }
   return Admits(context.view, user, groups);

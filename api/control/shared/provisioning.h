@@ -15,11 +15,19 @@ inline constexpr char kScimIsOff[] = "SCIM provisioning is not enabled on this s
 
 // Thread-safe; never blocks.
 struct Provisioning {
-  bool is_enabled = false;
+  bool is_enabled = false;  // This replica takes the provider's changes.
   bool is_authoritative = false;
+  bool is_ignored = false;  // The operator has switched SCIM off in so many words.
 
-  // Says whether the directory lets the user in. An authoritative directory also replaces `groups`,
-  // unless that is null. The id need not be canonical. Fails if the stream is damaged.
+  // Says whether there is a directory to obey. A stored one counts on every replica.
+  bool HasDirectory(const engine::View& view) const;
+  // Replaces `groups` with those of an authoritative directory. Any other directory only drops the
+  // groups that the provider has taken from the user. Fails if the stream is damaged.
+  absl::Status CorrectGroups(const engine::View& view, std::string_view user,
+                             std::vector<std::string>& groups) const;
+
+  // Says whether the directory lets the user in, and corrects `groups` unless that is null. The id
+  // need not be canonical. Fails if the stream is damaged.
   // Nobody is let in while being erased, with or without a directory.
   absl::StatusOr<bool> Admits(const engine::View& view, std::string_view user,
                               std::vector<std::string>* groups = nullptr) const;

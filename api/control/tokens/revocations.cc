@@ -184,10 +184,11 @@ Response ShowGatewaySubject(GatewayGate& gate, const Call& call, const ProvenVie
   return JsonResponse(200, CanonicalJson(json));
 }
 
-Response ShowGatewayDirectory(GatewayGate& gate, bool has_scim, const Call& call,
+Response ShowGatewayDirectory(GatewayGate& gate, Provisioning provisioning, const Call& call,
                               const ProvenView& view) {
   if (QueryValue(*call.request, "revocations") != "1") {
-    return has_scim ? ShowGatewaySubject(gate, call, view) : ControlError(404, kScimIsOff);
+    return provisioning.HasDirectory(*view.ptr()) ? ShowGatewaySubject(gate, call, view)
+                                                  : ControlError(404, kScimIsOff);
   }
   const auto credentials = view.Get<Credentials>();
   if (!credentials.ok()) {
@@ -212,14 +213,14 @@ Response ShowGatewayDirectory(GatewayGate& gate, bool has_scim, const Call& call
   return JsonResponse(200, std::move(text));
 }
 
-Route GatewayDirectoryRoute(GatewayGate& gate, bool has_scim) {
+Route GatewayDirectoryRoute(GatewayGate& gate, Provisioning provisioning) {
   constexpr char kPath[] = "/api/v1/gateway/directory";
   if (!gate.Opens("directory")) {
     return {Method::kGet, kPath, Access::kPublic,
             Immediate{[](const Call&) { return ControlError(404, "directory not configured"); }}};
   }
   return {Method::kGet, kPath, Access::kGateway,
-          ProvenRead{.show = std::bind_front(ShowGatewayDirectory, std::ref(gate), has_scim),
+          ProvenRead{.show = std::bind_front(ShowGatewayDirectory, std::ref(gate), provisioning),
                      .is_stamped = true,
                      .without_store = [&gate] { return DirectoryWithoutStore(gate); }},
           KnownParameters{.single = {"revocations", "subject"}}};
@@ -242,7 +243,7 @@ void AddRevocationRoutes(Host& host, const SharedParts& shared) {
               .unavailable_text = "state store unavailable"}},
       {Method::kGet, "/api/v1/revocations", Access::kAdmin,
        ProvenRead{.show = ListRevocations, .is_stamped = true, .without_store = StateUnavailable}},
-      GatewayDirectoryRoute(shared.gateways, shared.provisioning.is_enabled),
+      GatewayDirectoryRoute(shared.gateways, shared.provisioning),
   });
 }
 

@@ -78,7 +78,8 @@ absl::StatusOr<std::optional<Response>> TokenService::Rule(const Call& call,
 }
 
 absl::Status TokenService::RefreshGroups(const Call& call, Credential& credential) const {
-  if (!provisioning.is_authoritative || credential.has_workload_root) {
+  // The replica's last view is enough to tell a store that has never had a directory.
+  if (!provisioning.HasDirectory(*store.main().Last()) || credential.has_workload_root) {
     return absl::OkStatus();
   }
   const auto read = [&](const engine::DecideContext& context) -> absl::StatusOr<engine::Proposal> {

@@ -135,5 +135,30 @@ TEST_P(ProxyGroupsTest, IgnoresBothHeadersWithoutTrust) {
   EXPECT_EQ(Check(ProxyLogin(kCarol, claims)), kInDefaultRing);
 }
 
+TEST_P(ProxyGroupsTest, AReplicaWithoutTheFlagObeysAStoredDirectory) {
+  Start();
+  ScimPatch(a(), "Users/" + ProvisionUser(a(), kAlice), kDeactivate);
+  flags.erase("scim-token-sha256-file");
+  Start();
+  EXPECT_EQ(Check(ProxyLogin(kAlice)), "403 inactive");
+  EXPECT_EQ(Check(ProxyLogin(kCarol)), "200 carol@example.com canary");
+  Start({"HALO_SCIM=false"});
+  EXPECT_EQ(Check(ProxyLogin(kAlice)), kInDefaultRing);
+}
+
+TEST_P(ProxyGroupsTest, ADeletedUserStaysRefusedUntilSheIsProvisionedAgain) {
+  Start();
+  const std::string user = "Users/" + ProvisionUser(a(), kCarol);
+  Scim(a(), "PUT", user, R"({"userName":"Alice@example.com"})");
+  ScimPatch(a(), user, kDeactivate);
+  EXPECT_EQ(Scim(a(), "DELETE", user).status, 204);
+  Start();
+  EXPECT_EQ(Check(ProxyLogin(kAlice)), "403 inactive");
+  EXPECT_EQ(Check(ProxyLogin(kCarol)), "403 inactive");
+  EXPECT_EQ(a().Get("/api/v1/directory").At("/memberships"), "0");
+  ProvisionUser(a(), kAlice);
+  EXPECT_EQ(Check(ProxyLogin(kAlice)), kInDefaultRing);
+}
+
 }  // namespace
 }  // namespace plane::enforcement_cases

@@ -83,10 +83,30 @@ TEST_P(ScimAccessTest, WhatALeaverGotUnderAFormerNameEndsToo) {
   EXPECT_EQ(AskRing(b(), next).status, 401);
 }
 
+TEST_P(ScimAccessTest, ARemovalTakesTheGroupFromSessionsAndDevices) {
+  StartTwo();
+  const std::string id = ProvisionUser(a(), kAlice);
+  const std::string admins = ProvisionGroup(a(), "admins", {id});
+  const std::string platform = ProvisionGroup(a(), "platform", {id});
+  const Belongings alice = Equip(kAlice, {"admins", "platform", "not-pushed"});
+  const Belongings unknown = Equip("bob", {"admins"});
+  EXPECT_EQ(RolesOn(b(), alice.session), R"(["admin"])");
+  EXPECT_EQ(AskRing(b(), alice.device).At("/ring"), "team");
+  ChangeMembers(a(), admins, "remove", {id});
+  EXPECT_EQ(RolesOn(b(), alice.session), "[]");
+  EXPECT_EQ(RolesOn(b(), unknown.session), R"(["admin"])");
+  EXPECT_EQ(b().Get("/api/v1/reach").At("/rings/team/people"), "1");
+  Scim(a(), "DELETE", "Groups/" + platform);
+  EXPECT_EQ(AskRing(b(), alice.device).At("/ring"), "ga");
+  EXPECT_EQ(b().Get("/api/v1/reach").At("/rings/team/people"), "0");
+  EXPECT_EQ(b().Get("/api/v1/me", alice.session).At("/groups"), R"(["not-pushed"])");
+  ChangeMembers(a(), admins, "add", {id});
+  EXPECT_EQ(RolesOn(b(), alice.session), R"(["admin"])");
+}
+
 TEST_P(ScimAccessTest, GV7AnAuthoritativeDirectoryDecidesUsersAndGroups) {
   Start();
   const std::string id = ProvisionUser(a(), kAlice);
-  const std::string admins = ProvisionGroup(a(), "admins");
   ProvisionGroup(a(), "Viewers", {id});
   const Belongings alice = Equip(kAlice, {"admins"});
   const Belongings unknown = Equip("bob");
@@ -95,6 +115,7 @@ TEST_P(ScimAccessTest, GV7AnAuthoritativeDirectoryDecidesUsersAndGroups) {
   flags["scim-authoritative"] = "";
   StartTwo();
   EXPECT_EQ(administer(), 403);
+  const std::string admins = ProvisionGroup(a(), "admins");
   ChangeMembers(a(), admins, "add", {id});
   EXPECT_EQ(administer(), 200);
   support::RawClient page(b().server->url().substr(std::strlen("http://")));
