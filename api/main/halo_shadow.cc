@@ -48,7 +48,7 @@ absl::StatusOr<engine::postgres::Options> DatabaseOptions(const Config& config) 
 
 absl::StatusOr<std::unique_ptr<ShadowStore>> OpenStore(const Config& config) {
   if (config.database_url_file.empty()) {
-    return OpenFileStore(config.out);
+    return OpenFileStore(config.out, config.budget_scope);
   }
   ASSIGN_OR_RETURN(const auto options, DatabaseOptions(config));
   if (config.auto_migrate) {
@@ -66,9 +66,6 @@ absl::Status ServeJobs(const Config& config) {
   const AsyncLog log;
   ShutdownLimit limit;
   ASSIGN_OR_RETURN(const auto store, OpenStore(config));
-  if (config.keys.id().empty()) {
-    engine::Log(engine::Severity::kWarning, "without --pair-key-file, prompts are stored unsealed");
-  }
   Service service(config, *store);
   signals.Arm();
   ASSIGN_OR_RETURN(const std::string address, service.Start());

@@ -74,8 +74,9 @@ std::vector<ShadowFlag> ShadowFlags(Config& config, const Variables& variables) 
       {"policy", "POLICY", "PATH", "a compiled snapshot or a policy directory (required)",
        TextTo(config.policy)},
       {"out", "OUT", "FILE", "the pair file, without a database (pairs.jsonl)", TextTo(config.out)},
-      {"pair-key-file", "PAIR_KEY_FILE", "FILE", "the key of sealed pairs: 32 bytes in base64",
-       add_key, Config::kServe | Config::kDecryptPairs},
+      {"pair-key-file", "PAIR_KEY_FILE", "FILE",
+       "the key of sealed pairs: 32 bytes in base64 (required to serve)", add_key,
+       Config::kServe | Config::kDecryptPairs},
       {"upstream-headers", "UPSTREAM_HEADERS", "FILE", "the headers of each upstream, in YAML",
        read_headers},
       {"database-url-file", "DATABASE_URL_FILE", "FILE", "a file with the Postgres URL",
@@ -203,6 +204,9 @@ absl::Status CheckServe(const Config& config, const Variables& variables) {
       {config.out.empty() && config.database_url_file.empty(), "--out must name a file"},
       {config.budget_scope.empty() || config.budget_scope.size() > 256,
        "--budget-scope must have 1 to 256 bytes"},
+      {config.keys.id().empty(),
+       "--pair-key-file is required, because pairs hold whole prompts; make the key with "
+       "`openssl rand -base64 32 >pair.key`"},
   };
   for (const auto& [is_wrong, message] : faults) {
     if (is_wrong) {

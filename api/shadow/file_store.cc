@@ -1,10 +1,12 @@
 #include "api/shadow/file_store.h"
 
 #include <algorithm>
+#include <charconv>
 #include <filesystem>
 #include <fstream>
 #include <map>
 
+#include <absl/strings/str_format.h>
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -14,9 +16,11 @@
 #include "api/common/json.h"
 #include "api/shadow/pair_file.h"
 #include "api/shadow/raw_json.h"
+#include "engine/base/bytes.h"
 #include "engine/base/disk.h"
 #include "engine/base/guard.h"
 #include "engine/base/mutex.h"
+#include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
 
 namespace api::shadow {
@@ -43,9 +47,16 @@ std::string FirstLineOf(const ShadowJob& job) {
   return head + "\n";
 }
 
+std::string SpendLine(std::int64_t spent) {
+  return absl::StrFormat("%019d\n", spent);
+}
+
 class FileStore final : public ShadowStore {
  public:
-  explicit FileStore(const std::string& path) : path_(path), folder_(path + ".jobs/") {}
+  FileStore(const std::string& path, const std::string& scope)
+      : path_(path),
+        folder_(path + ".jobs/"),
+        spend_path_(folder_ + ".spent-" + engine::ToHex(engine::Sha256Of(scope).substr(0, 16))) {}
 
   absl::Status Open() {
     RETURN_IF_ERROR(AppendLines(path_, ""));
@@ -60,6 +71,7 @@ class FileStore final : public ShadowStore {
                  : engine::DiskError("cannot lock " + folder_);
     }
     MutexLock lock(mutex_);
+    RETURN_IF_ERROR(LoadSpend());
     ASSIGN_OR_RETURN(const auto unfinished, IdsIn(".tmp"));
     for (const std::string& id : unfinished) {
       unlink(PathOf(id, ".tmp").c_str());
@@ -111,6 +123,7 @@ class FileStore final : public ShadowStore {
   absl::StatusOr<Settlement> Settle(const ShadowPair& pair, Deadline) override {
     MutexLock pairs_lock(pairs_mutex_);
     MutexLock lock(mutex_);
+    RETURN_IF_ERROR(SaveSpendWith(pair.cost));
     RETURN_IF_ERROR(AppendLines(path_, pair.row + "\n"));
     unlink(PathOf(pair.id, ".started").c_str());
     Close(pair.id, pair.cost);
@@ -141,8 +154,9 @@ class FileStore final : public ShadowStore {
     }
     ShadowJob job = open_.at(id.empty() ? *left_started_.begin() : id).job;
     left_started_.insert(job.id);  // A later call finds it there if this one fails.
-    RETURN_IF_ERROR(Move(job.id, ".lost"));
     job.reserved = open_.at(job.id).has_run ? job.reserved : 0;
+    RETURN_IF_ERROR(SaveSpendWith(job.reserved));
+    RETURN_IF_ERROR(Move(job.id, ".lost"));
     Close(job.id, job.reserved);
     return job;
   }
@@ -206,6 +220,35 @@ class FileStore final : public ShadowStore {
     return ids;
   }
 
+  absl::Status LoadSpend() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    if (access(spend_path_.c_str(), F_OK) != 0 && errno == ENOENT) {
+      RETURN_IF_ERROR(
+          ReplaceFile(spend_path_, spend_path_ + ".tmp", SpendLine(0), "cannot save the spend"));
+    }
+    spend_file_ = engine::Fd(open(spend_path_.c_str(), O_WRONLY | O_CLOEXEC));
+    if (spend_file_.get() < 0) {
+      return engine::DiskError("cannot write " + spend_path_);
+    }
+    const std::string line = LineOfFile(spend_path_, 1);
+    std::from_chars(line.data(), line.data() + line.size(), totals_.spent);
+    if (totals_.spent < 0 || totals_.spent > kMaxShadowAmount ||
+        SpendLine(totals_.spent) != line + "\n") {
+      return absl::DataLossError(spend_path_ +
+                                 " is damaged; remove it to start with nothing spent");
+    }
+    return absl::OkStatus();
+  }
+
+  // This comes before a job ends, so a crash can only charge too much. It writes in place, which
+  // needs no free space.
+  absl::Status SaveSpendWith(std::int64_t charge) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
+    const std::string line = SpendLine(std::min(totals_.spent + charge, kMaxShadowAmount));
+    return pwrite(spend_file_.get(), line.data(), line.size(), 0) == std::ssize(line) &&
+                   fdatasync(spend_file_.get()) == 0
+               ? absl::OkStatus()
+               : engine::DiskError("cannot write " + spend_path_);
+  }
+
   // Gives a job its next state and drops its payload. This needs no free space.
   absl::Status Move(const std::string& id, const char* state)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
@@ -230,7 +273,9 @@ class FileStore final : public ShadowStore {
 
   const std::string path_;
   const std::string folder_;
+  const std::string spend_path_;
   engine::Fd folder_lock_;
+  engine::Fd spend_file_;
   engine::Mutex pairs_mutex_;  // Guards the pair file, and is taken first.
   engine::Mutex mutex_;
   ShadowTotals totals_ ABSL_GUARDED_BY(mutex_);
@@ -242,7 +287,8 @@ class FileStore final : public ShadowStore {
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<ShadowStore>> OpenFileStore(const std::string& path) {
+absl::StatusOr<std::unique_ptr<ShadowStore>> OpenFileStore(const std::string& path,
+                                                           const std::string& scope) {
   std::error_code error;
   if (std::filesystem::exists(path, error) && !std::filesystem::is_regular_file(path, error)) {
     return absl::FailedPreconditionError(path + " is not a regular file");
@@ -250,7 +296,7 @@ absl::StatusOr<std::unique_ptr<ShadowStore>> OpenFileStore(const std::string& pa
   // Pruning replaces the file, and must not replace a link to it.
   const std::string real =
       std::filesystem::weakly_canonical(std::filesystem::absolute(path, error), error);
-  auto store = std::make_unique<FileStore>(error ? path : real);
+  auto store = std::make_unique<FileStore>(error ? path : real, scope);
   RETURN_IF_ERROR(store->Open());
   return store;
 }

@@ -266,7 +266,9 @@ class ImageRunTest(unittest.TestCase):
 
     def test_shadow_serves(self):
         shutil.copytree(ROOT / "tools/demo/policy", self.tmp / "policy")
+        (self.tmp / "pair.key").write_text("A" * 43 + "=")
         with serving(*self.container("/usr/bin/halo-shadow", "--policy=/tmp/policy",
+                                     "--pair-key-file=/tmp/pair.key",
                                      "--out=/tmp/pairs.jsonl", HALO_SHADOW_TOKEN=TOKEN)) as shell:
             shell("curl -fsS 127.0.0.1:8090/readyz")
             self.assertIn(" 401 ", shell("curl -si 127.0.0.1:8090/mirror -d {}"))

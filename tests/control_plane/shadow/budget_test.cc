@@ -37,6 +37,25 @@ TEST_P(ShadowPoolerTest, KC26WorkersOfAScopeShareTheSpendAndANewScopeStartsAtZer
   EXPECT_EQ(fresh.Post(), "202");
 }
 
+TEST_P(ShadowFileTest, TheSpendOfAScopeOutlastsACrash) {
+  const ShadowWorker first = Serve("-budget-usd 5");
+  first.Accept();
+  first.AwaitMetric("spend_usd", 2);
+  provider.Respond(std::nullopt);
+  first.Accept();
+  AwaitCalls(4);
+  first.End(SIGKILL);
+  for (int start = 0; start < 2; ++start) {
+    const ShadowWorker next = Serve("-budget-usd 5");
+    next.AwaitMetric("spend_usd", 4);
+    EXPECT_EQ(next.Post(), "503 budget exhausted");
+    next.End(SIGKILL);
+  }
+  EXPECT_EQ(Serve("-budget-scope next").Metric("spend_usd"), 0);
+  EXPECT_THAT(Shell("truncate -s 5 pairs.jsonl.jobs/.spent-*; halo-shadow -pair-key-file key"),
+              HasSubstr("is damaged"));
+}
+
 TEST_P(ShadowFileTest, AFullQueueReservesNothingAndIsCheckedAfterTheBudget) {
   provider.Respond(std::nullopt);
   const ShadowWorker worker = Serve("-workers 1 -queue 1 -budget-usd 6");

@@ -161,7 +161,8 @@ TEST_P(ShadowFileTest, WrongSettingsNameTheirCause) {
       {"HALO_SHADOW_PAIR_KEY_FILE=flat halo-shadow", "1 error: the pair key in flat"},
       {"halo-shadow -upstream-headers unset", "1 error: unset:2: the variable NOT_SET"},
       {"halo-shadow -upstream-headers flat", "1 error: flat:1: the file must have the form"},
-      {"halo-shadow -out policy", "1 error: policy is not a regular file"},
+      {"halo-shadow", "2 error: --pair-key-file is required"},
+      {"halo-shadow -pair-key-file key -out policy", "1 error: policy is not a regular file"},
       {"halo-shadow decrypt-pairs policy", "1 error: cannot read policy"},
   };
   for (const auto& [command, message] : cases) {

@@ -71,7 +71,7 @@ TEST_P(ShadowFileTest, PruningKeepsNewRowsAndThoseWithoutAReadableTime) {
   worker.Accept();
   worker.AwaitMetric("mirrored_total", 1);
   EXPECT_EQ(Shell("wc -l < pairs.jsonl"), "0 5\n");
-  EXPECT_THAT(api::shadow::OpenFileStore(PathOf("pairs.jsonl")).status().ToString(),
+  EXPECT_THAT(api::shadow::OpenFileStore(PathOf("pairs.jsonl"), "default").status().ToString(),
               HasSubstr("another halo-shadow"));
 }
 

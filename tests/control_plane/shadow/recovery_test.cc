@@ -73,7 +73,7 @@ TEST_P(ShadowFileTest, SigtermLetsARunningJobFinish) {
   provider.Respond(api::JsonResponse(200, "{}"));
   EXPECT_EQ(worker.End(0), 0);
   EXPECT_EQ(Pairs().at(0).At("/candidate/status"), "200");
-  EXPECT_EQ(Serve().Metric("spend_usd"), 0);
+  EXPECT_EQ(Serve().Metric("spend_usd"), 2);
 }
 
 TEST_P(ShadowFileTest, ACrashWhileStoringLeavesEitherThePairOrALostJob) {
