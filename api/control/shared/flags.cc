@@ -79,7 +79,8 @@ std::vector<Flag> EvidenceCapability::Flags() {
         "the HTTP interface of the ClickHouse that has the controller's evidence"},
        [this](const std::string& url) {
          clickhouse.url = url;
-         return evidence::CheckClickHouseUrl(url);
+         RETURN_IF_ERROR(evidence::CheckClickHouseUrl(url));
+         return clickhouse.CheckPasswordIsSafe();
        }},
       {{"clickhouse-database", "", "halo.clickhouse_database", "NAME",
         "the database that has the table halo_metrics"},
@@ -88,7 +89,10 @@ std::vector<Flag> EvidenceCapability::Flags() {
        TextTo(clickhouse.user)},
       {{"clickhouse-password-file", "", "halo.clickhouse_password_file", "FILE",
         "a file with that user's password"},
-       [this](const std::string& path) { return clickhouse.ReadPassword(path); }},
+       [this](const std::string& path) {
+         RETURN_IF_ERROR(clickhouse.ReadPassword(path));
+         return clickhouse.CheckPasswordIsSafe();
+       }},
   };
 }
 

@@ -8,6 +8,7 @@
 #include "api/common/text_file.h"
 #include "api/http_client/query.h"
 #include "api/http_client/uplink.h"
+#include "api/identity/fetch.h"
 #include "api/policy/document.h"
 #include "api/policy/evidence/foreign_json.h"
 #include "api/policy/evidence/queries.h"
@@ -221,6 +222,17 @@ absl::Status ClickHouseOptions::ReadPassword(const std::string& path) {
   return absl::OkStatus();
 }
 
+absl::Status ClickHouseOptions::CheckPasswordIsSafe() const {
+  const bool is_sent = (!password.empty() && !user.empty()) || url.find('@') != std::string::npos;
+  const UrlOrigin origin = OriginOfUrl(url);
+  if (is_sent && origin.scheme == "http" && !IsSecureUrl("http://" + origin.host)) {
+    return absl::FailedPreconditionError(
+        "ClickHouse's password would travel in plain text; use https in --clickhouse-url, or http "
+        "on loopback");
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::unique_ptr<Source>> OpenClickHouse(ClickHouseOptions options) {
   RETURN_IF_ERROR(AboutFlag("url", CheckClickHouseUrl(options.url)));
   if (!options.password_file.empty()) {
@@ -228,15 +240,11 @@ absl::StatusOr<std::unique_ptr<Source>> OpenClickHouse(ClickHouseOptions options
   }
   RETURN_IF_ERROR(AboutFlag("user", CheckHeaderValue(options.user)));
   RETURN_IF_ERROR(AboutFlag("password-file", CheckHeaderValue(options.password)));
-  const bool has_password = !options.password.empty();
-  if (has_password && options.user.empty()) {
+  if (!options.password.empty() && options.user.empty()) {
     engine::Log(engine::Severity::kWarning,
                 "the ClickHouse password is not used without --clickhouse-user");
-  } else if ((has_password || options.url.find('@') != std::string::npos) &&
-             OriginOfUrl(options.url).scheme == "http") {
-    engine::Log(engine::Severity::kWarning,
-                "the ClickHouse password is sent over plain http; use https in --clickhouse-url");
   }
+  RETURN_IF_ERROR(options.CheckPasswordIsSafe());
   return std::make_unique<ClickHouseSource>(std::move(options));
 }
 

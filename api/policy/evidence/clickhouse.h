@@ -18,12 +18,14 @@ struct ClickHouseOptions {
 
   // Sets `password` to a file's trimmed text. Blocks.
   absl::Status ReadPassword(const std::string& path);
+  // Fails with kFailedPrecondition if a password would reach another machine without TLS.
+  absl::Status CheckPasswordIsSafe() const;
 };
 
 absl::Status CheckClickHouseUrl(const std::string& url);
 
 // Checks the options and reads the password, but does not connect. Fails with kFailedPrecondition
-// and names the flag. Logs a warning if the password will travel without TLS.
+// and names the flag.
 //
 // The source keeps its connection between queries. A query has 30 seconds, its answer 64 MiB and a
 // line 8 MiB. Errors contain neither the URL nor the password.

@@ -101,10 +101,22 @@ TEST_F(ClickHouseTest, ABrokenAnswerGivesNoSamples) {
 
 TEST_F(ClickHouseTest, ThePasswordStaysInItsHeader) {
   EXPECT_THAT(ReadAnswer("Code: 516. hunter2 is wrong", 403), Not(HasSubstr("hunter2")));
-  Must(OpenClickHouse(options));
-  EXPECT_THAT(support::LogLines().at(0), HasSubstr("password is sent over plain http"));
   options.password = "a\r\nX-Other: b";
   EXPECT_THAT(OpenClickHouse(options).status().ToString(), HasSubstr("--clickhouse-password-file"));
+}
+
+// Opening connects to nothing.
+TEST(ClickHouseOptionsTest, APasswordLeavesTheMachineOnlyWithTls) {
+  const auto refusal = [](const char* url, const char* password) {
+    return api::evidence::OpenClickHouse({url, "", "reader", "", password}).status().ToString();
+  };
+  EXPECT_THAT(refusal("http://clickhouse.invalid:8123", "hunter2"), HasSubstr("use https"));
+  EXPECT_THAT(refusal("http://reader:hunter2@clickhouse.invalid", ""), HasSubstr("use https"));
+  EXPECT_EQ(refusal("http://clickhouse.invalid:8123", ""), "OK");
+  for (const char* url : {"https://clickhouse.invalid", "http://localhost:8123",
+                          "http://[::1]:8123/?a=b", "http://reader:hunter2@127.0.0.1:8123"}) {
+    EXPECT_EQ(refusal(url, "hunter2"), "OK") << url;
+  }
 }
 
 TEST_F(ClickHouseTest, AQueryEndsAtItsDeadlineOrWhenItIsCancelled) {
