@@ -238,6 +238,10 @@ absl::Status FreezeCheck(const FreezeStatusFlags& flags, Format format, std::ost
   if (!freezes.held.empty()) {
     return absl::FailedPreconditionError(Printable(freezes.held));
   }
+  if (!freezes.knows_incident && flags.at.empty()) {
+    return absl::FailedPreconditionError(
+        "only a server knows the incident freeze; give --server URL, or set HALO_SERVER");
+  }
   RETURN_IF_ERROR(PrintResult(JsonObject{{"frozen", false}, {"rings", freezes.rows}}, format, out,
                               PrintFreezeCheck));
   out << (freezes.knows_incident || format != Format::kText ? "" : kIncidentNotRead);

@@ -99,7 +99,12 @@ TEST_P(FreezeCommandTest, TheCheckPassesOnlyPausesAndRollbacks) {
   }
   Govern("{}");
   EXPECT_THAT(Halo(check), StartsWith("1 "));
-  EXPECT_THAT(Halo("freeze check"), Prints({"0 nothing is frozen", "not the incident freeze"}));
+}
+
+TEST_P(FreezeCommandTest, WithoutAServerTheCheckPassesOnlyForAGivenTime) {
+  EXPECT_THAT(Halo("freeze check"), Prints({"1 ", "only a server knows", "--server URL"}));
+  EXPECT_THAT(Halo("freeze check --at 2027-01-01T00:00:00Z"),
+              Prints({"0 nothing is frozen", "not the incident freeze"}));
 }
 
 TEST_P(FreezeCommandTest, AWrongUrlOfTheServerFailsTheCheck) {

@@ -96,6 +96,18 @@ TEST_P(HaloCommandTest, CompileAndWhoamiAgreeWithTheServer) {
   EXPECT_THAT(Halo({"policy", "compile"}), StartsWith("1 error: a server would refuse"));
 }
 
+TEST_P(HaloCommandTest, WithoutAPolicyAKillNeedsItsKind) {
+  flags.erase("policy-dir");
+  portal.clear();
+  Start();
+  EXPECT_THAT(Halo({"kill", "search", "--reason=x"}),
+              testing::AllOf(StartsWith("2 "), HasSubstr("add --kind")));
+  EXPECT_EQ(Halo({"kills"}), "0 nothing is killed\n");
+  EXPECT_EQ(Halo({"kill", "search", "--kind=toggle", "--reason=x"}),
+            "0 toggle search is now killed\n");
+  EXPECT_EQ(Halo({"unkill", "search"}), "0 toggle search is no longer killed\n");
+}
+
 TEST_P(HaloCommandTest, KillFindsTheKindAndNeverGuesses) {
   Write("policy/z.yaml", Document("Rollout", "next", "experiment: opus-canary") +
                              Document("Rollout", "bare") + Document("Toggle", "opus-canary"));
