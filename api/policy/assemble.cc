@@ -50,10 +50,6 @@ void ReadIdentity(const JsonValue& json, Identity& identity) {
   identity.audience = TextOr(json, "audience", identity.client_id);
   identity.user_claim = TextOr(json, "userClaim", "email");
   identity.groups_claim = TextOr(json, "groupsClaim", "groups");
-  for (const char* role : kRoleNames) {
-    identity.roles[role] = NameSetAt(json, MemberPath("roles", role));
-  }
-  identity.roles["admin"].merge(NameSetAt(json, "adminGroups"));
   identity.scopes = NamesAt(json, "scopes");
   identity.ca_file = TextAt(json, "caFile");
   identity.allowed_domains = AllowedNamesAt(json, "allowedDomains");
@@ -245,6 +241,7 @@ absl::Status Assemble(Document root, std::vector<Document> documents, Policy& po
   RETURN_IF_ERROR(RefuseDuplicates(documents));
   policy.org = TextAt(root.json, "org");
   ReadIdentity(ValueAt(root.json, "identity"), policy.identity);
+  policy.identity.roles = ReadRoles(root);
   policy.identity.teams = ReadTeams(root);
   ReadSelfService(ValueAt(root.json, "selfService"), policy.self_service);
   ReadWorkloads(ValueAt(root.json, "workloads"), policy.workloads);

@@ -24,6 +24,8 @@ struct Document {
   JsonValue json;
   // The line of each field, by paths such as `rules[0].percent`. The empty path is the document.
   std::map<std::string, int, std::less<>> lines;
+  // The paths of the deciding fields that are only there as comments. `lines` has them too.
+  NameSet commented_out = {};
 
   // Returns the line of `path` or of its nearest parent that is written in the file, else 0.
   int LineOf(std::string_view path) const;

@@ -1,6 +1,7 @@
 #include "api/policy/faults.h"
 
 #include <algorithm>
+#include <array>
 
 #include <absl/strings/str_format.h>
 
@@ -31,6 +32,19 @@ bool IsEmptiedList(const JsonValue& record, std::string_view name) {
 bool HasFaultyPercent(const JsonValue& rule) {
   const double percent = NumberAt(rule, "percent");
   return IsLeftBlank(rule, "percent") || percent < 0 || percent > 100;
+}
+
+// Returns which way is better for one of Halo's own metrics, and an empty text for any other.
+std::string_view KnownDirectionOf(std::string_view metric) {
+  if (IsOneOf(metric, "halo.edit.accept_rate, halo.eval.judge.score, halo.eval.agent.fidelity")) {
+    return "increase";
+  }
+  return IsOneOf(metric,
+                 "halo.api.error_rate, halo.tool.error_rate, halo.latency.p50_ms, "
+                 "halo.latency.p95_ms, halo.cost.usd_per_session, halo.tokens.per_session, "
+                 "halo.eval.agent.invalid_call_rate")
+             ? "decrease"
+             : "";
 }
 
 std::string FoldedTextAt(const JsonValue& record, std::string_view name) {
@@ -128,8 +142,35 @@ class FaultCloser {
     return is_on;
   }
 
+  // Without its only condition, a rule matches everybody. Without its effect, a ban turns on.
+  void CloseCommentedOut(JsonValue& rule, const std::string& path) {
+    constexpr std::array kConditions = {"rings", "groups", "users", "percent"};
+    JsonObject& fields = rule.get_object();
+    const auto is_comment = [&](const char* name) {
+      return GUARD_AGAINST("toggle.commented-out",
+                           document_.commented_out.contains(MemberPath(path, name)));
+    };
+    if (is_comment("effect")) {
+      Error(path, "effect", "the field is commented out, so restore the line or delete it",
+            "it counts as off");
+      fields["effect"] = "off";
+    }
+    const auto* const lost = std::ranges::find_if(kConditions, is_comment);
+    if (lost == kConditions.end() ||
+        std::ranges::any_of(kConditions, [&](const char* name) { return fields.contains(name); })) {
+      return;
+    }
+    const bool turns_on = CloseEffect(rule, path);
+    Error(path, *lost,
+          "the rule's only condition is commented out, so restore the line or delete it",
+          turns_on ? kNobody : "the rule turns the toggle off for everybody");
+    if (turns_on) {
+      fields["percent"] = 0;
+    }
+  }
+
   void CloseToggleRule(JsonValue& rule, const std::string& path) {
-    constexpr char kNobody[] = "the rule matches nobody";
+    CloseCommentedOut(rule, path);
     const bool turns_on = CloseEffect(rule, path);
     if (GUARD_AGAINST("toggle.percent", HasFaultyPercent(rule))) {
       Error(path, "percent", "percent must be 0 to 100", turns_on ? kNobody : "it counts as 100");
@@ -192,8 +233,34 @@ class FaultCloser {
     return is_blank;
   }
 
+  // Returns whether it is known which way is better. A guess could turn a verdict around.
+  bool CloseDirection(JsonValue& goal, const std::string& path) {
+    const std::string metric = TextAt(goal, "metric");
+    if (metric.empty() || !TextAt(goal, "direction").empty()) {
+      return true;
+    }
+    const std::string_view known = KnownDirectionOf(metric);
+    goal.at("direction") = known;
+    if (known.empty()) {
+      Error(path, "direction", "Halo does not know which way is better for " + Quoted(metric),
+            "write `direction: increase` or `direction: decrease`");
+    }
+    return !known.empty();
+  }
+
+  bool CloseGuardrails(JsonValue& owner, const std::string& path) {
+    bool are_sound = true;
+    for (std::size_t i = 0; i < ListAt(owner, "guardrails").size(); ++i) {
+      are_sound &=
+          CloseDirection(owner.at("guardrails").at(i), ElementPath(path + ".guardrails", i));
+    }
+    return are_sound;
+  }
+
   void CloseExperiment(JsonValue& experiment) {
     bool is_sound = CloseWeights(experiment);
+    is_sound &= CloseDirection(experiment.at("metrics").at("primary"), "metrics.primary");
+    is_sound &= CloseGuardrails(experiment.at("metrics"), "metrics");
     is_sound &= !DropBlank(experiment, "", "type");
     for (const char* limit : {"minSamples", "maxDays", "maxSpendUSD"}) {
       is_sound &= !DropBlank(experiment.at("stopping"), "stopping", limit);
@@ -209,6 +276,7 @@ class FaultCloser {
   }
 
   void CloseStep(JsonValue& step, const std::string& path) {
+    CloseGuardrails(step.at("gates"), path + ".gates");
     if (GUARD_AGAINST("rollout.blank-approval", IsLeftBlank(step.at("gates"), "approval"))) {
       Error(path, "gates.approval", "approval must be true or false", "it counts as true");
       step.at("gates").at("approval") = true;
@@ -273,7 +341,10 @@ class FaultCloser {
     if (const bool is_known = CloseCounters(budget, path); !GUARD("budgets.faulty", is_known)) {
       budget.get_object()["limitUSD"] = 0;
     }
-    if (budget.get_object().contains("action")) {
+    if (TextAt(budget, "action").empty()) {
+      Error(path, "action", "write `action: warn` or `action: enforce`", "it counts as enforce");
+      budget.get_object()["action"] = "enforce";
+    } else {
       Choose(budget, path, "action", "warn, enforce", "enforce", "it counts as enforce");
     }
     for (const std::string list : {"groups", "rings"}) {
@@ -285,6 +356,7 @@ class FaultCloser {
     CoverAllIfRingIsUnknown(budget, path, kEverybody);
   }
 
+  static constexpr char kNobody[] = "the rule matches nobody";
   static constexpr char kNoSpending[] = "the budget has a limit of 0";
   static constexpr char kNoSpendingAtAll[] =
       "the budget has a limit of 0, for the whole organisation";

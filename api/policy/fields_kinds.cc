@@ -44,9 +44,8 @@ constexpr Field kHook[] = {
 };
 constexpr Field kGoal[] = {
     Text("metric", "The metric's name, such as `halo.api.error_rate`.", kShown),
-    Text("direction", "Which way is better.", kShown)
-        .OneOf("increase, decrease")
-        .Default("decrease"),
+    Text("direction", "Which way is better; only Halo's own metrics can do without it.", kShown)
+        .OneOf("increase, decrease"),
     Number("maxRegression", "How much worse a guardrail may get, as a share of the control's mean.")
         .Default("0"),
 };
@@ -336,9 +335,8 @@ constexpr Field kBudget[] = {
            "The limit in dollars; a budget needs this or `limitTokens`, and 0 allows nothing.",
            kRestricts),
     Integer("limitTokens", "The limit in tokens; 0 allows nothing.", kRestricts),
-    Text("action", "Whether calls are refused once a limit is reached.", kRestricts)
-        .OneOf("warn, enforce")
-        .Default("warn"),
+    Text("action", "Whether calls are refused once a limit is reached.", kRequired)
+        .OneOf("warn, enforce"),
     Number("alertAt", "The shares of the limit at which gateways alert.")
         .UpTo(1)
         .List()

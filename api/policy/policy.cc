@@ -26,6 +26,10 @@ bool Issue::Refuses() const {
   if (GUARD_AGAINST("teams.fault-is-served", path.starts_with(kTeamsPath))) {
     return false;
   }
+  // An issuer that serves everybody admits nobody, and need not take the rest of the policy along.
+  if (path == "identity.issuer") {
+    return false;
+  }
   return is_error && IsOneOf(path.substr(0, path.find_first_of(".[")),
                              "workloads, units, delegation, agents, mcp, identity");
 }

@@ -105,6 +105,7 @@ struct DisabledLine {
   Form form = Form::kMember;
   std::string key;
   std::string value;
+  bool begins_entry = false;      // It follows the dash of an entry that is not commented out.
   bool has_live_entries = false;  // The list below the key now continues the one above it.
 };
 using DisabledLines = std::map<int, DisabledLine>;
@@ -151,6 +152,7 @@ DisabledLines FindDisabledLines(std::string_view text) {
     block_column = kNoBlock;
     if (const auto disabled = ReadDisabledLine(body, has_own_line)) {
       lines[number] = *disabled;
+      lines[number].begins_entry = engine::Trim(line).starts_with("- #");
       if (disabled->key == "kind" && KindRecords().Member(disabled->value) != nullptr) {
         block_column = 0;
       } else if (disabled->form != DisabledLine::Form::kTextEntry && disabled->value.empty() &&
@@ -200,7 +202,7 @@ struct WrittenValue {
 
 // Walks one document.
 struct SlipFinder {
-  const Document& document;
+  Document& document;
   DisabledLines& disabled;
   std::vector<Issue>& warnings;
 
@@ -298,7 +300,9 @@ struct SlipFinder {
 
   // Takes the lines that would be entries of `value`. Inner values have taken theirs before.
   void ClaimDisabledLines(const WrittenValue& value) const {
-    const Field& field = value.field;
+    // A team is decoded as any value, so that a fault costs only its entry.
+    const bool is_team = value.is_element && value.field.name == "teams";
+    const Field field = is_team ? value.field.AsRead().Element() : value.field;
     auto next = disabled.lower_bound(value.first_line);
     while (next != disabled.end() && next->first < value.end_line) {
       const DisabledLine& line = next->second;
@@ -316,6 +320,12 @@ struct SlipFinder {
         decides = decides || FieldDecides(*member);
       }
       if (GUARD_AGAINST("policy.commented-out", fits && decides)) {
+        // A line above the first key may also be an old value of the entry before.
+        if (!line.key.empty() && (next->first >= value.line || line.begins_entry)) {
+          const std::string path = MemberPath(value.path, line.key);
+          document.commented_out.insert(path);
+          document.lines.emplace(path, next->first);
+        }
         Warn(MemberPath(value.path, line.key), next->first,
              line.key.empty() ? "an entry is commented out; restore the line or delete it"
                               : "the field is commented out; restore the line or delete it");
@@ -334,7 +344,7 @@ bool IsRestOfNumber(const YamlEntry& entry) {
 }
 
 void FindSlips(std::string_view file, std::string_view text, std::span<const YamlTree> trees,
-               std::span<const Document> documents, std::vector<Issue>& warnings) {
+               std::span<Document> documents, std::vector<Issue>& warnings) {
   const bool is_root = file == kRootFile;
   DisabledLines disabled = FindDisabledLines(text);
   for (std::size_t i = 0; i < trees.size(); ++i) {

@@ -7,7 +7,14 @@
 namespace api::policy {
 namespace {
 
-absl::StatusOr<Team> ParseTeam(const JsonValue& entry) {
+absl::StatusOr<Team> ParseTeam(const Document& root, std::size_t index) {
+  const JsonValue& entry = ListAt(root.json, kTeamsPath)[index];
+  for (const std::string limit : {"tenant", "kinds"}) {
+    if (root.commented_out.contains(MemberPath(ElementPath(kTeamsPath, index), limit))) {
+      return absl::InvalidArgumentError(limit +
+                                        " is commented out, so restore the line or delete it");
+    }
+  }
   const JsonArray& groups = ListAt(entry, "groups");
   const auto is_blank = [](const JsonValue& group) { return TextAt(group, "").empty(); };
   if (groups.empty() || std::ranges::any_of(groups, is_blank)) {
@@ -31,8 +38,8 @@ absl::StatusOr<Team> ParseTeam(const JsonValue& entry) {
 
 std::vector<Team> ReadTeams(const Document& root) {
   std::vector<Team> teams;
-  for (const JsonValue& entry : ListAt(root.json, kTeamsPath)) {
-    if (absl::StatusOr<Team> team = ParseTeam(entry); team.ok()) {
+  for (std::size_t i = 0; i < ListAt(root.json, kTeamsPath).size(); ++i) {
+    if (absl::StatusOr<Team> team = ParseTeam(root, i); team.ok()) {
       teams.push_back(*std::move(team));
     }
   }
@@ -46,11 +53,40 @@ void CheckTeams(const Document& root, Findings& findings) {
                    "teams must be a list, with `- ` before each entry; it grants nothing");
   }
   for (std::size_t i = 0; i < ListAt(teams, "").size(); ++i) {
-    if (const absl::Status fault = ParseTeam(teams.at(i)).status(); !fault.ok()) {
+    if (const absl::Status fault = ParseTeam(root, i).status(); !fault.ok()) {
       findings.Error(root, ElementPath(kTeamsPath, i),
                      engine::MessageOf(fault) + "; the entry grants nothing");
     }
   }
+}
+
+std::map<std::string, NameSet, std::less<>> ReadRoles(const Document& root) {
+  std::map<std::string, NameSet, std::less<>> roles;
+  for (const char* role : kRoleNames) {
+    roles[role] = NameSetAt(root.json, MemberPath("identity.roles", role));
+  }
+  roles["admin"].merge(NameSetAt(root.json, "identity.adminGroups"));
+  return roles;
+}
+
+std::size_t DropWithdrawnGrants(Identity& identity, const Document& newer_root) {
+  std::size_t dropped = 0;
+  for (const auto& [role, holders] : ReadRoles(newer_root)) {
+    const NameSet& still = holders;
+    dropped += std::erase_if(identity.roles[role], [&still](const std::string& group) {
+      return !GUARD("policy.withdrawn-roles", still.contains(group));
+    });
+  }
+  const std::vector<Team> newer_teams = ReadTeams(newer_root);
+  for (Team& team : identity.teams) {
+    dropped += std::erase_if(team.groups, [&](const std::string& group) {
+      return std::ranges::none_of(newer_teams, [&](const Team& newer) {
+        return newer.grant == team.grant && newer.groups.contains(group);
+      });
+    });
+  }
+  std::erase_if(identity.teams, [](const Team& team) { return team.groups.empty(); });
+  return dropped;
 }
 
 }  // namespace api::policy

@@ -1,4 +1,5 @@
-// Reads and checks `identity.teams` (docs/fleet/teams.md). Thread-safe; never blocks.
+// Reads and checks the roles of groups, and `identity.teams` (docs/fleet/teams.md). Thread-safe;
+// never blocks.
 
 #pragma once
 
@@ -12,5 +13,12 @@ inline constexpr char kTeamsPath[] = "identity.teams";
 std::vector<Team> ReadTeams(const Document& root);
 // Adds an error for each of the others.
 void CheckTeams(const Document& root, Findings& findings);
+
+// Returns the groups of each role, as in Identity::roles.
+std::map<std::string, NameSet, std::less<>> ReadRoles(const Document& root);
+
+// Takes each role and each team's grant from the groups that do not have it in `newer_root`, and
+// returns how many it took. A mistake elsewhere in a policy must not keep a withdrawn right alive.
+std::size_t DropWithdrawnGrants(Identity& identity, const Document& newer_root);
 
 }  // namespace api::policy

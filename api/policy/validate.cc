@@ -40,9 +40,9 @@ void CheckLoginIssuer(const Document& root, const Identity& identity, Findings& 
     findings.Warn(root, "identity.clientID", "identity has no issuer, so nobody can log in");
   }
   if (GUARD_AGAINST("policy.open-issuer", LetsEverybodyLogIn(identity))) {
-    findings.Warn(root, "identity.issuer",
-                  "this issuer serves everybody, so anybody can log in; set "
-                  "identity.allowedDomains or identity.requiredClaims");
+    findings.Error(root, "identity.issuer",
+                   "this issuer serves everybody, so Halo lets nobody log in; set "
+                   "identity.allowedDomains or identity.requiredClaims");
   }
 }
 

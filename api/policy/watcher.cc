@@ -6,6 +6,7 @@
 #include "api/policy/directory.h"
 #include "api/policy/file_events.h"
 #include "api/policy/load.h"
+#include "api/policy/teams.h"
 #include "api/policy/unenforced.h"
 #include "api/policy/workloads.h"
 #include "engine/base/guard.h"
@@ -170,23 +171,30 @@ class Watcher::Loop {
   void Refuse(const Contents& contents, const std::string& cause) {
     std::shared_ptr<const Policy> good = Get().good;
     std::size_t stopped = 0;
+    std::size_t ended = 0;
     if (good != nullptr && contents.root.ok()) {
       std::vector<WorkloadRule> kept = UnchangedWorkloadRules(*good, *contents.root);
       stopped = good->workloads.rules.size() - kept.size();
-      if (stopped > 0) {
+      Identity identity = good->identity;
+      ended = DropWithdrawnGrants(identity, *contents.root);
+      if (stopped + ended > 0) {
         const auto tightened = std::make_shared<Policy>(*good);
+        tightened->identity = std::move(identity);
         tightened->workloads.rules = std::move(kept);
         good = tightened;
       }
     }
     engine::Log(engine::Severity::kWarning,
                 good == nullptr ? "policy not loaded" : "policy refused; the last good one stays",
-                {{"directory", directory_}, {"error", cause}, {"workload_rules_stopped", stopped}});
+                {{"directory", directory_},
+                 {"error", cause},
+                 {"workload_rules_stopped", stopped},
+                 {"grants_ended", ended}});
     const engine::MutexLock lock(mutex_);
     good_.swap(good);
     is_refused_ = true;
     ++counts_.refused_total;
-    counts_.tightened_total += stopped > 0 ? 1 : 0;
+    counts_.tightened_total += stopped + ended > 0 ? 1 : 0;
     counts_.workload_rules_skipped += stopped;
   }
 

@@ -29,8 +29,8 @@ struct WatcherOptions {
 };
 
 struct WatcherCounts {
-  std::uint64_t refused_total = 0;           // Loads that failed or were refused.
-  std::uint64_t tightened_total = 0;         // Refused policies that stopped workload rules.
+  std::uint64_t refused_total = 0;    // Loads that failed or were refused.
+  std::uint64_t tightened_total = 0;  // Refused policies that ended workload rules or grants.
   std::uint64_t workload_rules_skipped = 0;  // Rules of the good policy that are stopped now.
 };
 

@@ -131,7 +131,7 @@ class Policy:
                 **rng.filters(groups=GROUPS, rings=RINGS),
                 **({"groups": rng.some(GROUPS)} if scope == "group" else {}),
                 **rng.choice([usd, tokens, usd | tokens] * 2 + [usd | {"limitTokens": 0}]),
-                **rng.choice([{}, {"action": "warn"}, *[{"action": "enforce"}] * 3])}
+                **rng.choice([*[{"action": "warn"}] * 2, *[{"action": "enforce"}] * 3])}
 
     def write(self, folder: pathlib.Path) -> None:
         folder.mkdir()

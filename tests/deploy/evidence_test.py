@@ -152,7 +152,7 @@ class EvidenceTest(unittest.TestCase):
                 if source == "cli":
                     self.clickhouse.query("ALTER TABLE halo_metrics DELETE WHERE metric LIKE "
                                           "'halo.gateway.%' SETTINGS mutations_sync = 1")
-                site.edit(r"primary: .*", f"primary: {{metric: {metric}}}")
+                site.edit(r"primary: .*", f"primary: {{metric: {metric}, direction: decrease}}")
                 report = site.analyze(f"--since {YESTERDAY}")
                 self.assertEqual((report["nControl"], report["nTreatment"]), (2, 2))
                 self.assertAlmostEqual(report["primary"]["controlMean"], value)
@@ -180,7 +180,8 @@ class EvidenceTest(unittest.TestCase):
 
     def test_odd_names_and_errors_pass_through(self):
         site = self.fresh_site()
-        site.edit(r"primary: .*", r"""primary: {metric: "halo.o'clock\\\\\\té"}""")
+        site.edit(r"primary: .*", r"""primary: {metric: "halo.o'clock\\\\\\té", """
+                                  "direction: decrease}")
         self.clickhouse.insert("otel_metrics_gauge", [
             point("halo.o'clock\\\té", "control", 1, {}, Value=1)])
         self.assertEqual(site.analyze()["nControl"], 1)

@@ -20,10 +20,11 @@ constexpr char kSiteGateway[] = R"(apiVersion: halos.dev/v1
 kind: Gateway
 name: gateway
 budgets:
-  - {name: users, scope: user, window: rolling, period: 24h, limitUSD: 50}
-  - {name: groups, scope: group, groups: [eng], window: rolling, period: 7d, limitUSD: 5000}
-  - {name: rings, scope: ring, window: rolling, period: 7d, limitUSD: 5000}
-  - {name: company, scope: org, window: rolling, period: 30d, limitUSD: 90000}
+  - {name: users, scope: user, window: rolling, period: 24h, limitUSD: 50, action: warn}
+  - {name: groups, scope: group, groups: [eng], window: rolling, period: 7d, limitUSD: 5000,
+     action: warn}
+  - {name: rings, scope: ring, window: rolling, period: 7d, limitUSD: 5000, action: warn}
+  - {name: company, scope: org, window: rolling, period: 30d, limitUSD: 90000, action: warn}
 )";
 
 std::string SiteRecord(int user, std::int64_t tokens) {

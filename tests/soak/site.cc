@@ -16,7 +16,8 @@ namespace soak {
 namespace {
 
 constexpr char kBudgetsYaml[] =
-    "budgets: [{name: users, scope: user, window: rolling, period: 720h, limitUSD: 1000}]\n";
+    "budgets: [{name: users, scope: user, window: rolling, period: 720h, limitUSD: 1000, action: "
+    "warn}]\n";
 constexpr char kToggleYaml[] = R"(---
 apiVersion: halos.dev/v1
 kind: Toggle

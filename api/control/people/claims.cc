@@ -9,6 +9,7 @@
 #include "api/dispatch/service_account.h"
 #include "api/identity/claim_path.h"
 #include "api/identity/user_id.h"
+#include "api/policy/validate.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
 
@@ -200,6 +201,10 @@ std::optional<UnmetRequirement> FindUnmetRequirement(const JsonObject& claims,
                                                      const std::string& user,
                                                      const policy::Policy& policy) {
   const policy::Identity& identity = policy.identity;
+  if (GUARD_AGAINST("login.open-issuer", policy::LetsEverybodyLogIn(identity))) {
+    return UnmetRequirement{
+        "domain", "the issuer serves everybody, so the policy must set identity.allowedDomains"};
+  }
   if (const auto& domains = identity.allowed_domains) {
     if (std::string refusal = DomainRefusal(claims, user, *domains, identity.issuer);
         !refusal.empty()) {

@@ -37,7 +37,7 @@ void AddPolicyMetrics(policy::Watcher* watcher, Samples& samples) {
   samples.Counter("halo_server_policy_refused_total", "Policy loads that failed or were refused.",
                   counts.refused_total);
   samples.Counter("halo_server_policy_tightened_total",
-                  "Refused policies that stopped workload rules.", counts.tightened_total);
+                  "Refused policies that ended workload rules or grants.", counts.tightened_total);
   samples.Gauge("halo_server_workload_rules_skipped",
                 "Workload rules of the policy in force that are stopped.",
                 counts.workload_rules_skipped);

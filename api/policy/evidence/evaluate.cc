@@ -179,10 +179,10 @@ class Evaluation {
 
 }  // namespace
 
-// A server tolerates a misspelled direction, and a guess could turn the verdict around.
+// A server tolerates a missing or misspelled direction, and a guess could turn the verdict around.
 absl::StatusOr<bool> IsMoreBetter(const Goal& goal) {
   const std::string& word = goal.direction;
-  if (!GUARD("evidence.direction", word.empty() || word == "increase" || word == "decrease")) {
+  if (!GUARD("evidence.direction", word == "increase" || word == "decrease")) {
     return absl::FailedPreconditionError("the direction of " + policy::Quoted(goal.metric) +
                                          " must be increase or decrease");
   }

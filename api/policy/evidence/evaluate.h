@@ -10,7 +10,7 @@ namespace api::evidence {
 
 struct Goal {
   std::string metric;
-  std::string direction = {};  // `increase` or `decrease`, which is the default.
+  std::string direction = {};  // `increase` or `decrease`.
   double max_regression = 0;
 };
 // Reads a primary metric or a guardrail of a policy document.

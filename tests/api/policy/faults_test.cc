@@ -43,6 +43,71 @@ TEST_F(PolicyFaultTest, NoFaultyRuleTurnsAToggleOn) {
   }
 }
 
+TEST_F(PolicyFaultTest, ACommentedOutConditionOrEffectTurnsNothingOn) {
+  for (const Row& row :
+       {Row{"- name: a\n  # groups: [x]", "off toggles[t].rules[0].groups"},
+        {"- effect: off\n  # users: [x]\n- name: all", "off toggles[t].rules[0].users"},
+        {"- users: [pat]\n  # effect: off", "off toggles[t].rules[0].effect"},
+        {"- rings: [ga]\n  # percent: 5", "on ?toggles[t].rules[0].percent"},
+        {"- # groups: [x]\n  name: a", "off toggles[t].rules[0].groups"},
+        {"- percent: 0\n  # percent: 5\n- name: all", "on ?toggles[t].rules[1].percent"},
+        {"- name: all", "on "}}) {
+    Write("a.yaml",
+          std::string(
+              "apiVersion: halos.dev/v1\nkind: Toggle\nname: t\nexpires: 2999-01-01\nrules:\n") +
+              row.given);
+    const bool is_on = DecideToggle(Compiled()->toggles.at(0), "pat", {}, "ga", false).on;
+    EXPECT_EQ((is_on ? "on " : "off ") + IssuePaths(), row.expected) << row.given;
+  }
+}
+
+TEST_F(PolicyFaultTest, ATeamWhoseLimitIsCommentedOutGetsNothing) {
+  const std::string team = "identity:\n  teams:\n    - groups: [pay]\n      role: editor\n      ";
+  for (const std::string limit : {"tenant: {team: pay}", "kinds: [Database]"}) {
+    WriteRoot(team + limit);
+    EXPECT_EQ(Loaded().identity.teams.size(), 1U);
+    WriteRoot(team + "# " + limit);
+    EXPECT_EQ(Loaded().identity.teams.size(), 0U);
+    EXPECT_EQ(IssuePaths(), "identity.teams[0]");
+    WriteRoot(team + "\n    # - groups: [web]\n    #   " + limit);
+    EXPECT_EQ(Loaded().identity.teams.size(), 1U);
+  }
+}
+
+TEST_F(PolicyFaultTest, OnlyHalosOwnMetricsNeedNoDirection) {
+  const auto compile = [this](const std::string& metrics) {
+    Write(
+        "a.yaml",
+        Doc("Experiment", "e",
+            "status: running, rings: [ga], variants: [{name: t, weight: 1}], metrics: " + metrics));
+    return Compiled()->experiments.at(0);
+  };
+  const Experiment known = compile(
+      "{primary: {metric: halo.edit.accept_rate}, guardrails: [{metric: halo.api.error_rate}]}");
+  EXPECT_EQ(known.status + IssuePaths(), "running");
+  ExpectJson(known.json, "metrics.primary.direction", "'increase'");
+  ExpectJson(ListAt(known.json, "metrics.guardrails").at(0), "direction", "'decrease'");
+  ExpectJson(compile("{primary: {metric: halo.edit.accept_rate, direction: decrease}}").json,
+             "metrics.primary.direction", "'decrease'");
+  EXPECT_EQ(compile("{primary: {metric: sales, direction: increase}}").status, "running");
+  EXPECT_EQ(compile("{guardrails: [{metric: sales}]}").status, "paused");
+  EXPECT_EQ(compile("{primary: {metric: sales}}").status, "paused");
+  EXPECT_EQ(IssuePaths(), "experiments[e].metrics.primary.direction experiments[e].status");
+  Write("a.yaml", Doc("Rollout", "r",
+                      "steps: [{name: a, strategy: progressive, ring: ga, gates: {guardrails: "
+                      "[{metric: sales}]}}]"));
+  EXPECT_EQ(IssuePaths(), "rollouts[r].steps[0].gates.guardrails[0].direction");
+}
+
+TEST_F(PolicyFaultTest, ABudgetWithoutAnActionIsEnforced) {
+  WriteRoot("gateway: https://ai.example.com");
+  Write("ga.yaml", "");
+  Write("gateway.yaml", Doc("Gateway", "acme-gateway",
+                            "budgets: [{name: b, scope: user, window: day, limitUSD: 50}]"));
+  ExpectJson(ListAt(Compiled()->gateway.value().json, "budgets").at(0), "action", "'enforce'");
+  EXPECT_THAT(IssuePaths(), HasSubstr("gateway.budgets[0].action"));
+}
+
 TEST_F(PolicyFaultTest, AFaultyRingTakesNobodyAndKeepsItsGates) {
   Write("a.yaml", Doc("Ring", "r", R"(profile: base, membership: {percent: 500},
                                       posture: Enforce, versionGate: on)"));
@@ -119,7 +184,8 @@ TEST_F(PolicyFaultTest, AFaultyBudgetIsAtLeastAsStrictAsMeant) {
     SCOPED_TRACE(given);
     Write("gateway.yaml",
           Doc("Gateway", "acme-gateway",
-              "budgets: [{<<: {name: b, scope: user, window: day, limitUSD: 5}, " + given + "}]"));
+              "budgets: [{<<: {name: b, scope: user, window: day, limitUSD: 5, action: warn}, " +
+                  given + "}]"));
     ExpectJson(ListAt(Compiled()->gateway.value().json, "budgets").at(0), field, expected);
     EXPECT_THAT(IssuePaths(), HasSubstr("gateway.budgets[0]."));
   }

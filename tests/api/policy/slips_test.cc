@@ -27,10 +27,12 @@ TEST_F(PolicySlipTest, AFieldThatDecidesIsNotCommentedOutOrBlankInSilence) {
   ExpectWarnings(
       "t.yaml", "apiVersion: halos.dev/v1\nkind: Toggle\nname: t\nexpires: 2999-01-01\n",
       {{"rules:\n  - name: a\n    # groups: [x]\n",
+        "7: error: toggles[t].rules[0].groups: the rule's only condition is"},
+       {"rules:\n  - percent: 5\n    # groups: [x]\n",
         "7: warning: toggles[t].rules[0].groups: the field is"},
        {"rules:\r\n  - name: a\r\n#    percent: 5 # few\r\n",
-        "7: warning: toggles[t].rules[0].percent"},
-       {"rules:\n  - {name: a} # users: [x]\n", "6: warning: toggles[t].rules[0].users"},
+        "7: error: toggles[t].rules[0].percent"},
+       {"rules:\n  - {name: a} # users: [x]\n", "6: error: toggles[t].rules[0].users"},
        {"rules:\n  # - name: a\n  #   effect: off\n  - name: b\n",
         "6: warning: toggles[t].rules: an entry is"},
        {"rules:\n  - users:\n      - a\n      # - b\n",
@@ -116,9 +118,9 @@ TEST_F(PolicySlipTest, AnIssuerThatServesEverybodyNeedsARestriction) {
              entra + "organizations/v2.0", entra + "consumers/v2.0",
              entra + "9188040d-6c67-4c5b-b112-36a304b66dad/v2.0"}) {
     WriteRoot("identity:\n  issuer: " + issuer);
-    EXPECT_EQ(IssuePaths(), "?identity.issuer") << issuer;
+    EXPECT_EQ(IssuePaths(), "identity.issuer") << issuer;
     WriteRoot("identity:\n  issuer: " + issuer + "\n  requiredClaims: {email_verified: true}");
-    EXPECT_EQ(IssuePaths(), "?identity.issuer") << issuer;
+    EXPECT_EQ(IssuePaths(), "identity.issuer") << issuer;
     for (const char* rule : {"allowedDomains: example.com", "requiredClaims: {tid: a}"}) {
       WriteRoot("identity:\n  issuer: " + issuer + "\n  " + rule);
       EXPECT_EQ(IssuePaths(), "") << issuer;

@@ -66,17 +66,19 @@ TEST_F(PolicyValidateTest, MistakesInOtherDocumentsAreListed) {
                 {"strategy: canary", "experiment"},
                 {"bake: 1h30m", ""}});
   EXPECT_TRUE(ParseBake("14d") == std::chrono::hours(336));
-  ExpectIssues(
-      "gateway.yaml", Doc("Gateway", "g", "<<: {baseURL: 'https://example.com'}, $"), "gateway.",
-      {{"baseURL: example.com", "baseURL"},
-       {"models: {a: {upstream: gone, model: m}}", "models.a.upstream"},
-       {"models: {a: {}}", "models.a"},
-       {"models: {a: {model: m}}", "models.a"},
-       {"engine: external, models: {a: {model: m}}", ""},
-       {"upstreams: {v: {kind: vertex, region: global}}", "upstreams.v.project"},
-       {"budgets: [{name: b, scope: org, window: day}]", "budgets[0]"},
-       {"budgets: [{name: b, scope: group, window: day, limitUSD: 1}]", "budgets[0].groups"},
-       {"budgets: [{name: b, scope: org, window: rolling, limitUSD: 1}]", "budgets[0].period"}});
+  ExpectIssues("gateway.yaml", Doc("Gateway", "g", "<<: {baseURL: 'https://example.com'}, $"),
+               "gateway.",
+               {{"baseURL: example.com", "baseURL"},
+                {"models: {a: {upstream: gone, model: m}}", "models.a.upstream"},
+                {"models: {a: {}}", "models.a"},
+                {"models: {a: {model: m}}", "models.a"},
+                {"engine: external, models: {a: {model: m}}", ""},
+                {"upstreams: {v: {kind: vertex, region: global}}", "upstreams.v.project"},
+                {"budgets: [{name: b, scope: org, window: day, action: warn}]", "budgets[0]"},
+                {"budgets: [{name: b, scope: group, window: day, limitUSD: 1, action: warn}]",
+                 "budgets[0].groups"},
+                {"budgets: [{name: b, scope: org, window: rolling, limitUSD: 1, action: warn}]",
+                 "budgets[0].period"}});
 }
 
 TEST_F(PolicyValidateTest, AToggleIsStaleAfterItsLastDay) {

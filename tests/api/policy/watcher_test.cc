@@ -6,6 +6,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/policy/assign.h"
 #include "tests/api/policy/fixture.h"
 #include "tests/support/poll.h"
 
@@ -178,6 +179,30 @@ TEST_F(PolicyWatcherTest, ARefusedPolicyStopsTheWorkloadRulesThatItChanges) {
   EXPECT_EQ(rules_after("y", ""), "[] tightened 2 skipped 3");
   Write("a.yaml", "");
   EXPECT_EQ(rules_after("y", ""), "[a] tightened 2 skipped 0");
+}
+
+TEST_F(PolicyWatcherTest, ARefusedPolicyEndsTheGrantsThatItRemovesAndGivesNone) {
+  const auto write = [this](const char* admins, const char* editors) {
+    WriteRoot(absl::StrFormat(
+        "identity: {adminGroups: [%s], teams: [{groups: [%s], role: editor}]}", admins, editors));
+  };
+  const auto holders = [this] {
+    std::string text = Ask();
+    const Current current = watcher->Get();
+    for (const std::string group : {"a", "b", "c", "x", "y", "z"}) {
+      text += GrantsOf(*current.good, Names{group}).empty() ? "" : " " + group;
+    }
+    return text;
+  };
+  write("a, b", "x, y");
+  Start();
+  EXPECT_EQ(holders(), "acme a b x y");
+  Write("a.yaml", "{{{");
+  EXPECT_EQ(holders(), "acme stale a b x y");
+  write("b, c", "y, z");
+  EXPECT_EQ(holders(), "acme stale b y");
+  Write("a.yaml", "");
+  EXPECT_EQ(holders(), "acme b c y z");
 }
 
 }  // namespace

@@ -8,10 +8,10 @@ models:
   smart: {upstream: main, model: smart-1}
   large: {upstream: main, model: large-1}
 budgets:  # Rolling windows cannot reset during a test.
-  - {name: company, scope: org, window: rolling, period: 168h, limitUSD: 10000}
+  - {name: company, scope: org, window: rolling, period: 168h, limitUSD: 10000, action: warn}
   - {name: daily, scope: user, window: rolling, period: 24h, limitUSD: 50, limitTokens: 2000000,
      action: enforce}
-  - {name: rings, scope: ring, window: month, limitUSD: 4000}
+  - {name: rings, scope: ring, window: month, limitUSD: 4000, action: warn}
 ---
 apiVersion: halos.dev/v1
 kind: Profile

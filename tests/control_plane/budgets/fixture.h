@@ -13,9 +13,11 @@ class BudgetPlane : public Plane {
     Plane::SetUp();
     Edit("upstreams:", R"(budgets:
   - {name: person, scope: user, window: rolling, period: 24h, limitUSD: 10, action: enforce}
-  - {name: teams, scope: group, groups: [ml, eng], window: rolling, period: 1h, limitTokens: 9}
-  - {name: rings, scope: ring, window: rolling, period: 7d, limitUSD: 0.5}
-  - {name: all, scope: org, window: rolling, period: 2160h, limitUSD: 1, alertAt: [0.5, 1]}
+  - {name: teams, scope: group, groups: [ml, eng], window: rolling, period: 1h, limitTokens: 9,
+     action: warn}
+  - {name: rings, scope: ring, window: rolling, period: 7d, limitUSD: 0.5, action: warn}
+  - {name: all, scope: org, window: rolling, period: 2160h, limitUSD: 1, alertAt: [0.5, 1],
+     action: warn}
 upstreams:)");
   }
 

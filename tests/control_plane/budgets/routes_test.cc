@@ -278,7 +278,8 @@ upstreams:)");
 }
 
 TEST_P(BudgetRulesTest, AGroupThatLeftABudgetIsNotListed) {
-  Edit("upstreams:", "  - {name: two, scope: group, groups: [a, b], window: day}\nupstreams:");
+  Edit("upstreams:",
+       "  - {name: two, scope: group, groups: [a, b], window: day, action: warn}\nupstreams:");
   Start();
   Use(a(), "one", R"({"subject":"al","groups":["a"],"usd":9})");
   ASSERT_EQ(Listed("?budget=two"), "group:a=9 group:b=0");
@@ -288,7 +289,8 @@ TEST_P(BudgetRulesTest, AGroupThatLeftABudgetIsNotListed) {
 
 TEST_P(BudgetRulesTest, ABatchMayNotChangeTooManyBuckets) {
   for (int i = 0; i < 50; ++i) {
-    Edit("upstreams:", absl::StrFormat("  - {name: b%d, scope: user, window: day}\nupstreams:", i));
+    Edit("upstreams:",
+         absl::StrFormat("  - {name: b%d, scope: user, window: day, action: warn}\nupstreams:", i));
   }
   Start();
   EXPECT_THAT(Use(a(), "one", NumberedItems(5000, R"({"subject":"#","usd":1})")).Said(),

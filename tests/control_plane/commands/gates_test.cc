@@ -8,7 +8,8 @@ namespace {
 TEST_P(RolloutCommandTest, AGateWithoutEvidenceNeverPasses) {
   WriteRollout(kTrafficRollout, "some");
   Replace("policy/policy.yaml", "metrics: {",
-          "metrics: {guardrails: [{metric: latency}, {metric: cost, maxRegression: 0.1}], ");
+          "metrics: {guardrails: [{metric: latency, direction: decrease}, "
+          "{metric: cost, direction: decrease, maxRegression: 0.1}], ");
   EXPECT_THAT(Halo("rollout status r"),
               Prints({"bake unknown", "samples unknown", "guardrail:latency unknown allows 20%",
                       "guardrail:cost unknown", "scorecard pending", "approval pending"}));

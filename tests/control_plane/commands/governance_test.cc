@@ -7,7 +7,8 @@ namespace {
 
 TEST_P(CommandTest, BudgetStatusShowsSpendAgainstTheLimits) {
   Replace("policy/policy.yaml", "upstreams:", R"(budgets:
-  - {name: all, scope: org, window: rolling, period: 24h, limitUSD: 100, limitTokens: 1000}
+  - {name: all, scope: org, window: rolling, period: 24h, limitUSD: 100, limitTokens: 1000,
+     action: warn}
   - {name: each, scope: user, window: rolling, period: 24h, limitUSD: 5, action: enforce}
 upstreams:)");
   Start();

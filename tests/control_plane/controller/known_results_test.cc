@@ -17,13 +17,15 @@ struct KnownResult {
 
 std::vector<KnownResult> KnownResults() {
   const auto guardrail = [](const std::string& fields, const std::string& more = "") {
-    return "metrics: {primary: {metric: none}, guardrails: [{metric: m, " + fields + "}" + more +
-           "]}";
+    return "metrics: {primary: {metric: none, direction: decrease}, guardrails: [{<<: {metric: m, "
+           "direction: decrease}, " +
+           fields + "}" + more + "]}";
   };
   const std::string msprt = "metrics: {primary: {metric: m, direction: increase}}";
   const std::string fixed = msprt + "\nstopping: {method: fixed}";
   const std::string alone = guardrail("maxRegression: 0.05");
-  const std::string one_of_two = guardrail("maxRegression: 0.05", ", {metric: none}");
+  const std::string one_of_two =
+      guardrail("maxRegression: 0.05", ", {metric: none, direction: decrease}");
   const std::string rising = guardrail("maxRegression: 0.05, direction: increase");
   const api::evidence::Arms few{{1, 2, 3, 4}, {3, 4, 5, 6}};
   const api::evidence::Arms rates{Repeated({0, 1}, 50), Repeated({0, 1, 1, 1}, 25)};

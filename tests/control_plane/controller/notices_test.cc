@@ -20,7 +20,8 @@ class NoticeTest : public RequestsPlane {
     RequestsPlane::SetUp();
     Replace("policy/policy.yaml", "upstreams:", R"(budgets:
   - {name: person, scope: user, window: rolling, period: 24h, limitUSD: 10, action: enforce}
-  - {name: team, scope: group, groups: [ml], window: rolling, period: 24h, limitTokens: 9}
+  - {name: team, scope: group, groups: [ml], window: rolling, period: 24h, limitTokens: 9,
+     action: warn}
 upstreams:)");
     flags["notify-webhook-url-file"] = Write("hook-url", hook.url());
     flags["notify-webhook-secret-file"] = Write("hook-secret", "key");

@@ -57,7 +57,7 @@ class SimulationTest : public testing::Test {
 
   // The seed is fixed, so that the figures of the docs can be repeated.
   support::SeededRandom random{1};
-  api::evidence::Plan plan{"e", "control", "treatment", {"primary"}};
+  api::evidence::Plan plan{"e", "control", "treatment", {"primary", "decrease"}};
   std::vector<std::string> drawn;
 };
 

@@ -90,7 +90,7 @@ class VerdictRulesTest : public testing::Test {
 
   const std::string errors = "halo.api.error_rate";
   FakeEvidence data;
-  evidence::Plan plan{"e", "control", "treatment", {"cost"}};
+  evidence::Plan plan{"e", "control", "treatment", {"cost", "decrease"}};
   engine::Timestamp now{1'800'000'000'000'000};
   evidence::Report report;
 };
@@ -108,14 +108,16 @@ TEST_F(VerdictRulesTest, ThePrimaryDecidesOnceItHasEnoughSamples) {
   plan.primary.direction = "increase";
   EXPECT_EQ(Judge(), "rollback cli");
   EXPECT_TRUE(report.IsPrimaryWorse());
-  plan.primary.direction = "Increase";
-  EXPECT_THAT(Judge(), HasSubstr("must be increase or decrease"));
+  for (const char* unknown : {"Increase", ""}) {
+    plan.primary.direction = unknown;
+    EXPECT_THAT(Judge(), HasSubstr("must be increase or decrease"));
+  }
   plan.method = "bayes";
   EXPECT_THAT(Judge(), HasSubstr("must be msprt or fixed"));
 }
 
 TEST_F(VerdictRulesTest, AGuardrailNeedsItsOwnSamplesAndTheFirstFailureDecides) {
-  plan.guardrails = {{errors, "decrease", 0.05}, {"later"}};
+  plan.guardrails = {{errors, "decrease", 0.05}, {"later", "decrease"}};
   data.Set("e", errors, "gateway", WorseSamples());
   plan.min_samples = 201;
   EXPECT_EQ(Judge(), "continue ");

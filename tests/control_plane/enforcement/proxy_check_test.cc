@@ -99,7 +99,7 @@ TEST_P(ProxyCheckTest, PostureCountsWhereTheRingEnforcesIt) {
 
 TEST_P(ProxyCheckTest, AnEnforcedBudgetStopsItsUserAndAloneCostsQueries) {
   Replace("policy/policy.yaml", "models:", R"(budgets:
-  - {name: soft, scope: user, window: month, limitUSD: 1}
+  - {name: soft, scope: user, window: month, limitUSD: 1, action: warn}
   - {name: hard, scope: user, rings: [canary], window: month, limitUSD: 2, action: enforce}
 models:)");
   Start();

@@ -62,7 +62,8 @@ void ErasurePlane::SetUp() {
         "apiVersion: halos.dev/v1\nkind: Ring\nname: beta\norder: -1\nprofile: base\n"
         "membership:\n  users:\n    - bob@example.com\n  optIn: true\n");
   Replace("policy/policy.yaml", "upstreams:",
-          "budgets: [{name: person, scope: user, window: rolling, period: 24h, limitUSD: 10}]\n"
+          "budgets: [{name: person, scope: user, window: rolling, period: 24h, limitUSD: 10, "
+          "action: warn}]\n"
           "upstreams:");
 }
 

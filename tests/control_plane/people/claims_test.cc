@@ -21,6 +21,14 @@ TEST(GoogleClaimsTest, AnAllowedDomainMustManageTheAccount) {
   EXPECT_TRUE(admits("alice@gmail.com", ""));
 }
 
+TEST(GoogleClaimsTest, WithoutARestrictionNobodyLogsIn) {
+  api::policy::Policy policy;
+  policy.identity.issuer = "https://example.okta.com";
+  EXPECT_FALSE(api::FindUnmetRequirement(api::JsonObject(), "alice@gmail.com", policy).has_value());
+  policy.identity.issuer = kGoogleAccounts;
+  EXPECT_TRUE(api::FindUnmetRequirement(api::JsonObject(), "alice@gmail.com", policy).has_value());
+}
+
 TEST(GoogleClaimsTest, OnlyGoogleMayWriteItsIssuerWithoutAScheme) {
   const auto expected = [](const char* written, const char* issuer) {
     return api::IssuerAsInToken(api::JsonObject{{"iss", written}}, issuer);

@@ -215,9 +215,9 @@ TEST_P(PolicyFilesTest, AHugeFileIsRefusedByItsSize) {
   }
 }
 
-TEST_P(PolicyFilesTest, AnIssuerThatServesEverybodyGivesAWarning) {
+TEST_P(PolicyFilesTest, AnIssuerThatServesEverybodyIsAnError) {
   Replace("policy/halos.yaml", "identity:", "identity:\n  issuer: https://accounts.google.com");
-  EXPECT_THAT(Check(), StartsWith("0 halos.yaml:4: warning: identity.issuer: this issuer serves"));
+  EXPECT_THAT(Check(), StartsWith("1 halos.yaml:4: error: identity.issuer: this issuer serves"));
 }
 
 }  // namespace

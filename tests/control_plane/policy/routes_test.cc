@@ -199,7 +199,9 @@ steps:
     percent: 5
     bake: 36h
     minSamples: 200
-    gates: {guardrails: [{metric: halo.errors, maxRegression: 0.07}], approval: true}
+    gates:
+      guardrails: [{metric: halo.errors, direction: decrease, maxRegression: 0.07}]
+      approval: true
   - {name: all, strategy: progressive, ring: ga, bake: 14d, onFailure: pause})"));
   Start();
   const Answer rollout = a().Get("/api/v1/rollouts/next");

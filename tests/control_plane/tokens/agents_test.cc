@@ -63,7 +63,8 @@ TEST_P(AgentPolicyTest, ACredentialThatCannotHoldAllGroupsFailsClosed) {
     groups.push_back("g" + std::to_string(i));
   }
   Replace("policy/policy.yaml", "upstreams:",
-          "budgets: [{name: b, scope: group, groups: [spenders], window: day, limitUSD: 5}]\n"
+          "budgets: [{name: b, scope: group, groups: [spenders], window: day, limitUSD: 5, action: "
+          "warn}]\n"
           "upstreams:");
   Start();
   const std::string session = SessionValue(kAlice, groups);

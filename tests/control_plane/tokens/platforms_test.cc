@@ -173,8 +173,8 @@ TEST_P(PlatformTokenTest, ALongGroupNameGetsACredentialAlsoWithBudgets) {
   Replace("policy/halos.yaml", "groups: [ci]", "groups: [" + std::string(257, 'g') + "]");
   Start();
   EXPECT_EQ(ExchangeOn(a(), CiToken()).status, 200);
-  Replace("policy/policy.yaml",
-          "upstreams:", "budgets: [{name: b, scope: user, window: day, limitUSD: 5}]\nupstreams:");
+  Replace("policy/policy.yaml", "upstreams:",
+          "budgets: [{name: b, scope: user, window: day, limitUSD: 5, action: warn}]\nupstreams:");
   EXPECT_EQ(ExchangeOn(a(), CiToken()).status, 200);
 }
 

@@ -13,7 +13,7 @@ pricing:
     inputPerMTok: 15
     outputPerMTok: 75
 budgets:
-  - {name: company, scope: org, window: month, limitUSD: 20000}
+  - {name: company, scope: org, window: month, limitUSD: 20000, action: warn}
   - name: each-user
     scope: user
     window: rolling
