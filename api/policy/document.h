@@ -26,6 +26,8 @@ struct Document {
   std::map<std::string, int, std::less<>> lines;
   // The paths of the deciding fields that are only there as comments. `lines` has them too.
   NameSet commented_out = {};
+  // The paths of the budgets' actions that were left out, and that Halo has filled in.
+  NameSet filled_in = {};
 
   // Returns the line of `path` or of its nearest parent that is written in the file, else 0.
   int LineOf(std::string_view path) const;

@@ -344,6 +344,7 @@ class FaultCloser {
     if (TextAt(budget, "action").empty()) {
       Error(path, "action", "write `action: warn` or `action: enforce`", "it counts as enforce");
       budget.get_object()["action"] = "enforce";
+      document_.filled_in.insert(MemberPath(path, "action"));
     } else {
       Choose(budget, path, "action", "warn, enforce", "enforce", "it counts as enforce");
     }

@@ -82,12 +82,12 @@ std::vector<Ring> WithoutFaultyPercent(std::vector<Ring> rings) {
   return rings;
 }
 
-std::string OrgText(const Policy& policy) {
+std::string OrgText(const Policy& policy, const JsonValue& gateway) {
   std::string text;
   JsonWriter json(text);
   json.BeginObject();
   WriteRootMembers(policy, std::span(kRootMembers).first(kMembersBeforeDocuments), json);
-  WriteInOrder(policy.gateway ? policy.gateway->json : JsonValue(), json.Key("Gateway"));
+  WriteInOrder(gateway, json.Key("Gateway"));
   json.Key("Profiles").BeginObject();
   for (const Profile& profile : policy.profiles) {
     WriteInOrder(profile.json, json.Key(profile.name));
@@ -170,11 +170,19 @@ absl::Status ReadEntries(const JsonValue& org, const Field& kind,
 }  // namespace
 
 std::string SnapshotDigest(const Policy& policy) {
-  return DigestOfOrg(OrgText(policy));
+  // The same files keep their digest across releases, or an upgrade would be audited as a change.
+  JsonValue gateway = policy.gateway ? policy.gateway->json : JsonValue();
+  for (std::size_t i = 0; policy.gateway && i < ListAt(gateway, "budgets").size(); ++i) {
+    if (policy.gateway->filled_in.contains(ElementPath("budgets", i) + ".action")) {
+      gateway.at("budgets").at(i).get_object().stable_erase("action");
+    }
+  }
+  return DigestOfOrg(OrgText(policy, gateway));
 }
 
 std::string WriteSnapshot(const Policy& policy) {
-  const std::string org = PrintableJson(OrgText(policy));
+  const std::string org =
+      PrintableJson(OrgText(policy, policy.gateway ? policy.gateway->json : JsonValue()));
   return absl::StrFormat(R"({"version":"%s","digest":"%s","org":%s})", kSnapshotVersion,
                          DigestOfOrg(org), org);
 }

@@ -262,7 +262,7 @@ TEST_P(BudgetRulesTest, ALimitOfZeroStopsSpending) {
   Use(a(), "one");
   EXPECT_THAT(a().Get("/api/v1/budgets?budget=person").body,
               HasSubstr(R"("limitUSD":0,"spentUSD":6,)"));
-  Edit(written, "limitUSD: 0");
+  Edit(written, "limitUSD: 0, action: warn");
   EXPECT_EQ(Check(a(), call).At("/reservation/granted"), "true");
 }
 
