@@ -136,7 +136,7 @@ TEST_P(SavedStateTest, ABackupFromBeforeTheIdBelongsToItsStore) {
   ASSERT_THAT(Halo(restore + " --accept-store none"), StartsWith("0 "));
   flags.erase("recover-from");
   StartAndAwaitReadiness();
-  Enroll(kCarol);
+  Enroll(kAlice);
   ASSERT_THAT(Halo("store id"), StartsWith("0 "));
   a().server->Kill();
   EXPECT_THAT(Halo(restore), Prints({"0 verified", "commits its denials again"}));
