@@ -43,6 +43,8 @@ class AwaitedCommand : public Base {
     return flight_.key ? &*flight_.key : nullptr;
   }
 
+  bool IsFormerAnswer(const engine::KeptAnswer& /*kept*/) const override { return true; }
+
   engine::Proposal Adopt(absl::StatusOr<StepDecision> decision) {
     if (!decision.ok()) {
       flight_.result = decision.status();

@@ -1,5 +1,6 @@
 #include "api/dispatch/idempotency.h"
 
+#include <algorithm>
 #include <initializer_list>
 #include <utility>
 
@@ -7,6 +8,7 @@
 #include "api/common/json.h"
 #include "api/dispatch/answer_compression.h"
 #include "api/dispatch/parameters.h"
+#include "api/http/problem.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"
@@ -78,6 +80,10 @@ std::string TenantOf(const Caller& caller) {
   return text;
 }
 
+bool IsPerson(const Caller& caller) {
+  return std::ranges::count(caller.permissions, Access::kSession) > 0;
+}
+
 }  // namespace
 
 absl::StatusOr<std::optional<engine::RetryKey>> RetryKeyOf(const Request& request,
@@ -106,10 +112,19 @@ absl::StatusOr<std::optional<engine::RetryKey>> RetryKeyOf(const Request& reques
   const std::string tenant = GUARD("idempotency.tenant", false) ? std::string() : TenantOf(caller);
   const std::string_view actor =
       GUARD("idempotency.caller", false) ? std::string_view() : std::string_view(caller.actor);
-  return std::optional(engine::RetryKey{
-      .key = HashOf({kind, actor, tenant, request.method_name(), PathOf(request), *key}),
+  const auto key_for = [&](std::string_view as_kind, std::string_view as_tenant) {
+    return HashOf({as_kind, actor, as_tenant, request.method_name(), PathOf(request), *key});
+  };
+  engine::RetryKey made{
+      .key = key_for(kind, tenant),
       .request = HashOf({request.query(), request.Header("If-Match").value_or(std::string_view()),
-                         request.body()})});
+                         request.body()})};
+  // Every person gets the key that she would have as an admin. Other credentials have fixed grants.
+  if (GUARD_AGAINST("idempotency.person", IsPerson(caller)) &&
+      !(caller.is_admin && tenant.empty())) {
+    made.former_key = std::exchange(made.key, key_for("operator", ""));
+  }
+  return std::optional(std::move(made));
 }
 
 std::string ContentHashOf(const Request& request, std::string* dictionary) {
@@ -156,6 +171,10 @@ std::string EncodeAnswer(const Response& response, std::string_view dictionary) 
   }
   projections::AppendText(body, bytes);
   return bytes;
+}
+
+std::string ErasedAnswer() {
+  return EncodeAnswer(ControlError(409, kAnswerIsGone, Outcome::kDone));
 }
 
 absl::StatusOr<Response> DecodeAnswer(std::string_view bytes, std::string_view dictionary) {

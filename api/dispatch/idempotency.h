@@ -24,7 +24,8 @@ namespace api {
 
 inline constexpr std::size_t kMaxIdempotencyKeyBytes = 255;
 
-// The key of a request, as the store knows it; empty when it has no such header.
+// The key of a request, as the store knows it; empty when it has no such header. A person's key
+// does not depend on her grants, which can change before a retry. Its `former_key` does.
 //
 // Fails with kInvalidArgument and a sentence for the client: more than one key, or one that is not
 // 1 to 255 visible ASCII characters.
@@ -44,6 +45,10 @@ std::optional<std::string> TakeContentHash(Response& response);
 // An answer as it is kept: status, content type, headers, body. With a dictionary the body is
 // compressed.
 std::string EncodeAnswer(const Response& response, std::string_view dictionary = {});
+// Returns the answer that takes the place of an erased one, whose key stays. It is a 409.
+std::string ErasedAnswer();
+inline constexpr char kAnswerIsGone[] =
+    "the request with this Idempotency-Key was done, but its response is no longer available";
 // Fails with kDataLoss when the bytes are no answer, or need another dictionary.
 absl::StatusOr<Response> DecodeAnswer(std::string_view bytes, std::string_view dictionary = {});
 

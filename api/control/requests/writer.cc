@@ -147,7 +147,7 @@ StepResult PolicyWriter::Commit(const Call* call, const CommitStep& step) {
       return ControlError(400, engine::MessageOf(given.status()));
     }
     if (given->has_value()) {
-      key = {(*given)->key, engine::Sha256Of(ContentHashOf(*call->request))};
+      key = {(*given)->key, engine::Sha256Of(ContentHashOf(*call->request)), (*given)->former_key};
     }
   }
   StepResult result = RunStep(store_.committer(), step, engine::Deadline::After(kStepTime), key);

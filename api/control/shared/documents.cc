@@ -45,7 +45,7 @@ Response CommitUnderLease(Store& store, const std::string& lease, const Call& ca
   }
   std::optional<engine::RetryKey> key;
   if (given->has_value() && !answers_secret) {
-    key = {(*given)->key, engine::Sha256Of(ContentHashOf(*call.request))};
+    key = {(*given)->key, engine::Sha256Of(ContentHashOf(*call.request)), (*given)->former_key};
   }
   const auto deadline = engine::Deadline::After(kDocumentWriteTime);
   engine::Leases& leases = store.engine().leases();

@@ -67,6 +67,15 @@ TEST(RetryKeyTest, AKeyBelongsToItsTenant) {
   EXPECT_EQ(keys.size(), callers.size());
 }
 
+TEST(RetryKeyTest, APersonAlsoFindsTheKeyOfHerPresentGrants) {
+  Caller caller{"pat", false, projections::TenantScope::Of({{"org", "a"}})};
+  ASSERT_OK_AND_ASSIGN(const auto by_grants, KeyOf(kKey, "POST", "/things", "{}", caller));
+  EXPECT_EQ(by_grants->former_key, "");
+  caller.permissions = {Access::kSession};
+  ASSERT_OK_AND_ASSIGN(const auto of_person, KeyOf(kKey, "POST", "/things", "{}", caller));
+  EXPECT_EQ(of_person->former_key, by_grants->key);
+}
+
 TEST(RetryKeyTest, AKeyBelongsToCallerMethodAndPath) {
   const Caller ops{"ops", true};
   ASSERT_OK_AND_ASSIGN(const auto mine, KeyOf(kKey, "POST", "/things", "{}", ops));
