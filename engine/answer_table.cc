@@ -68,4 +68,19 @@ std::size_t AnswerTable::Prune(Timestamp before, std::size_t limit) {
   return pruned;
 }
 
+std::vector<Timestamp> AnswerTable::Replace(Timestamp from, Timestamp until,
+                                            const std::string& answer, std::size_t limit) {
+  std::vector<Timestamp> times;
+  for (auto added = std::ranges::lower_bound(by_age_, from, {}, &Added::at);
+       added != by_age_.end() && added->at <= until && times.size() < limit; ++added) {
+    const auto kept = by_key_.find(added->key);
+    if (kept != by_key_.end() && kept->second.at == added->at && kept->second.answer != answer) {
+      bytes_ = bytes_ + answer.size() - kept->second.answer.size();
+      kept->second.answer = answer;
+      times.push_back(added->at);
+    }
+  }
+  return times;
+}
+
 }  // namespace engine::inline libhalo

@@ -33,6 +33,9 @@ class AnswerTable {
   void Add(KeptAnswer answer);
   // Forgets up to `limit` answers from before `before`, the oldest first; how many.
   std::size_t Prune(Timestamp before, std::size_t limit);
+  // Works as Journal::ReplaceAnswers.
+  std::vector<Timestamp> Replace(Timestamp from, Timestamp until, const std::string& answer,
+                                 std::size_t limit);
 
   // What the answers take now, about.
   std::size_t bytes() const { return bytes_; }

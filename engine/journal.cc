@@ -64,6 +64,14 @@ Digest ChainDigest(Digest before, std::uint64_t checksum) {
   return Digest{Checksum64({reinterpret_cast<const char*>(words), sizeof(words)})};
 }
 
+absl::StatusOr<std::vector<Timestamp>> Journal::ReplaceAnswers(Timestamp /*from*/,
+                                                               Timestamp /*until*/,
+                                                               const std::string& /*answer*/,
+                                                               int /*limit*/,
+                                                               Deadline /*deadline*/) {
+  return absl::UnimplementedError("this journal cannot replace its stored responses");
+}
+
 absl::StatusOr<std::vector<Record>> Journal::ReadKeyHistory(StreamId stream, Position newest,
                                                             int limit, Deadline deadline) {
   std::vector<Record> rows;

@@ -121,8 +121,8 @@ std::uint64_t RowChecksum(const Record& record);
 Digest ChainDigest(Digest before, std::uint64_t checksum);
 
 // What a request that came with an idempotency key was answered, kept so that its retry gets the
-// same instead of doing it again. Written in the transaction that did it, never changed, pruned by
-// age.
+// same instead of doing it again. Written in the transaction that did it, and pruned by age.
+// Only ReplaceAnswers changes it.
 struct KeptAnswer {
   std::string key;           // SHA-256: who asked, for what, under which key.
   std::string request;       // SHA-256 of the rest of the request.
@@ -461,6 +461,13 @@ class Journal {
   // Forgets up to `limit` kept answers that are older than `age` on the store's clock, the oldest
   // first; how many. Takes no lock that a transaction waits for. REQUIRES: limit > 0.
   virtual absl::StatusOr<int> PruneAnswers(Duration age, int limit, Deadline deadline) = 0;
+
+  // Gives up to `limit` kept answers of the times `from` to `until` the bytes of `answer`, the
+  // oldest first, and keeps their keys. It skips those that have these bytes already. Returns the
+  // times of those that it changed, in any order. REQUIRES: limit > 0.
+  virtual absl::StatusOr<std::vector<Timestamp>> ReplaceAnswers(Timestamp from, Timestamp until,
+                                                                const std::string& answer,
+                                                                int limit, Deadline deadline);
 
   // Raises a stream's floor and removes rows, all or nothing; returns the new floor. Takes no lock
   // that appends or readers wait for: rows at or below the floor are news to nobody.

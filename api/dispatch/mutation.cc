@@ -8,6 +8,7 @@
 #include "api/dispatch/client_lease.h"
 #include "api/dispatch/idempotency.h"
 #include "api/dispatch/intent.h"
+#include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
@@ -39,8 +40,16 @@ class MutationCommand final : public engine::Command {
   bool Repeats(const engine::KeptAnswer& kept) const override {
     absl::StatusOr<Response> answer = DecodeAnswer(kept.answer, dictionary_);
     const auto hash = answer.ok() ? TakeContentHash(*answer) : std::nullopt;
-    return hash ? *hash == content_hash_ : Command::Repeats(kept);
+    if (!hash) {
+      is_withheld_ = kept.answer == ErasedAnswer();
+      return is_withheld_ || Command::Repeats(kept);
+    }
+    // A person whose grants have changed may have lost the right to see the first response.
+    is_withheld_ = GUARD_AGAINST("idempotency.other-grants",
+                                 kept.key == key_.value().key && *hash != HashToKeep());
+    return hash->starts_with(content_hash_);
   }
+  bool IsFormerAnswer(const engine::KeptAnswer& /*kept*/) const override { return true; }
 
   engine::Proposal Decide(const engine::DecideContext& context) override {
     decided_at_ = context.view.tx;
@@ -61,7 +70,7 @@ class MutationCommand final : public engine::Command {
   }
 
   std::string AnswerToKeep(const engine::CommandOutcome& outcome) override {
-    return EncodeAnswer(WithContentHash(Tagged(decision_.response, outcome), content_hash_),
+    return EncodeAnswer(WithContentHash(Tagged(decision_.response, outcome), HashToKeep()),
                         dictionary_);
   }
 
@@ -99,6 +108,8 @@ class MutationCommand final : public engine::Command {
   }
 
  private:
+  std::string HashToKeep() const { return content_hash_ + engine::ToHex(key_.value().former_key); }
+
   Response Failure(const absl::Status& why) const {
     if (engine::IsFenced(why)) {
       return FencedResponse(*call_.request);
@@ -143,6 +154,10 @@ class MutationCommand final : public engine::Command {
   }
 
   void AnswerAgain(const engine::CommandOutcome& outcome) {
+    if (is_withheld_) {
+      return responder_.Answer(
+          RefuseRequest(*call_.request, ProblemCode::kStateConflict, kAnswerIsGone));
+    }
     absl::StatusOr<Response> kept = DecodeAnswer(outcome.answer, dictionary_);
     if (!kept.ok()) {
       return responder_.Answer(StoreFailure(*call_.request, kept.status(), Outcome::kUnknown));
@@ -168,6 +183,7 @@ class MutationCommand final : public engine::Command {
   const MutationOptions options_;
   Decision decision_;
   bool is_outdated_ = false;
+  mutable bool is_withheld_ = false;  // The answer that Repeats has judged must not be sent again.
   engine::Tx decided_at_ = engine::Tx::kBeforeFirst;
 };
 

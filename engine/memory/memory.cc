@@ -53,6 +53,9 @@ class MemoryJournal final : public Engine, public Journal {
   absl::StatusOr<Floor> Compact(const CompactionStep& step, Deadline deadline) override;
 
   absl::StatusOr<int> PruneAnswers(Duration age, int limit, Deadline deadline) override;
+  absl::StatusOr<std::vector<Timestamp>> ReplaceAnswers(Timestamp from, Timestamp until,
+                                                        const std::string& answer, int limit,
+                                                        Deadline deadline) override;
 
   RowLeases& row_leases() { return leases_; }
   LockedState ReadLocked(const Question& question);
@@ -234,6 +237,14 @@ absl::StatusOr<int> MemoryJournal::PruneAnswers(Duration age, int limit, Deadlin
   MutexLock lock(mutex_);
   return static_cast<int>(
       answers_.Prune(AnswersBefore(clock_.Now(), age), static_cast<std::size_t>(limit)));
+}
+
+absl::StatusOr<std::vector<Timestamp>> MemoryJournal::ReplaceAnswers(Timestamp from,
+                                                                     Timestamp until,
+                                                                     const std::string& answer,
+                                                                     int limit, Deadline) {
+  MutexLock lock(mutex_);
+  return answers_.Replace(from, until, answer, static_cast<std::size_t>(limit));
 }
 
 CommitOutcome MemoryJournal::Take(std::vector<Record> rows, std::vector<KeptAnswer> answers) {

@@ -171,4 +171,21 @@ absl::StatusOr<int> PostgresJournal::PruneAnswers(Duration age, int limit, Deadl
   return static_cast<int>(results[0].Int64(0, 0));
 }
 
+absl::StatusOr<std::vector<Timestamp>> PostgresJournal::ReplaceAnswers(
+    Timestamp from, Timestamp until, const std::string& answer, int limit, Deadline deadline) {
+  ENGINE_CHECK(limit > 0);
+  const Deadline bounded = Bounded(deadline);
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kWrite, bounded));
+  const Step replace{statements_.replace_answers,
+                     Params().Time(from).Time(until).Text(answer).Int64(limit)};
+  ASSIGN_OR_RETURN(const std::vector<Result> results,
+                   WriteOn(*lease, statements_, {replace}, writes_.request_timeout, bounded));
+  std::vector<Timestamp> times;
+  times.reserve(static_cast<std::size_t>(results[0].rows()));
+  for (int row = 0; row < results[0].rows(); ++row) {
+    times.push_back(results[0].Time(row, 0));
+  }
+  return times;
+}
+
 }  // namespace engine::postgres::inline libhalo

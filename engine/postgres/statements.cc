@@ -192,6 +192,16 @@ constexpr std::string_view kPruneSql =
     " returning 1)"
     " select count(*) from pruned";
 
+// A serving role may not update the table, so each row is deleted and inserted again.
+constexpr std::string_view kReplaceAnswersSql =
+    "with old as (select a.key from @SCHEMA@.halo_idempotency a"
+    " where a.at between $1::timestamptz and $2::timestamptz and a.answer <> $3::bytea"
+    " order by a.at limit $4::int8),"
+    " gone as (delete from @SCHEMA@.halo_idempotency a using old where a.key = old.key"
+    " returning a.key, a.request, a.tx, a.at)"
+    " insert into @SCHEMA@.halo_idempotency (key, request, answer, tx, at)"
+    " select key, request, $3::bytea, tx, at from gone returning at";
+
 // Two compactors take turns here; writers, which only read the row, do not wait.
 constexpr std::string_view kLockFloorSql =
     "select s.floor, s.floor_digest, s.floor_rows, s.floor_sum,"
@@ -466,6 +476,7 @@ Statements::Statements(const std::string& schema_name)
   answers = {"halo_answers", ForSchema(kAnswersSql, quoted)};
   keep = {"halo_keep", ForSchema(kKeepSql, quoted)};
   prune = {"", ForSchema(kPruneSql, quoted)};
+  replace_answers = {"", ForSchema(kReplaceAnswersSql, quoted)};
   applied = {"", ForSchema(kAppliedSql, quoted)};
   commit = {"", "commit"};
   rollback = {"", "rollback"};

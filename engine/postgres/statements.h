@@ -168,9 +168,10 @@ struct Statements {
   Statement clear_deadline;  // Follows that COMMIT.
   // Makes the COMMIT of a transaction that changed nothing wait for the synchronous standbys.
   Statement await_standby;
-  Statement answers;      // $1 keys: key, request, answer, tx, at.
-  Statement keep;         // $1..$5 columns of answers as arrays, $6 how many rows at least.
-  Statement prune;        // $1 age in microseconds, $2 how many at most: the oldest answers.
+  Statement answers;  // $1 keys: key, request, answer, tx, at.
+  Statement keep;     // $1..$5 columns of answers as arrays, $6 how many rows at least.
+  Statement prune;    // $1 age in microseconds, $2 how many at most: the oldest answers.
+  Statement replace_answers;
   Statement lock_floor;   // $1 stream: its floor, and where it ends.
   Statement remove;       // $1 stream, $2 positions, $3 keys: answers the checksums of what went.
   Statement raise_floor;  // $1 stream, $2 floor, $3 digest, $4 rows, $5 sum.

@@ -139,6 +139,23 @@ absl::StatusOr<int> SqliteJournal::PruneAnswers(Duration age, int limit, Deadlin
       {AnswersBefore(clock_.Now(), age).micros, limit}, deadline);
 }
 
+absl::StatusOr<std::vector<Timestamp>> SqliteJournal::ReplaceAnswers(Timestamp from,
+                                                                     Timestamp until,
+                                                                     const std::string& answer,
+                                                                     int limit, Deadline deadline) {
+  std::vector<Timestamp> times;
+  const auto replace = [&](Connection& writer) {
+    return writer.Run(
+        "update halo_idempotency set answer = ?1 where rowid in (select rowid from "
+        "halo_idempotency "
+        "where at between ?2 and ?3 and answer != ?1 order by at limit ?4) returning at",
+        {answer, from.micros, until.micros, limit},
+        [&times](ResultRow& row) { times.push_back({row.Number(0)}); });
+  };
+  RETURN_IF_ERROR(database_.Write(replace, deadline));
+  return times;
+}
+
 absl::StatusOr<Floor> SqliteJournal::Compact(const CompactionStep& step, Deadline deadline) {
   std::vector<StreamTail> tails;
   Floor floor;

@@ -36,6 +36,9 @@ class SqliteJournal final : public Journal {
   absl::StatusOr<std::vector<StreamTail>> Tails(Deadline deadline) override;
   absl::Status Scan(const ScanOptions& options, const RowSink& sink, Deadline deadline) override;
   absl::StatusOr<int> PruneAnswers(Duration age, int limit, Deadline deadline) override;
+  absl::StatusOr<std::vector<Timestamp>> ReplaceAnswers(Timestamp from, Timestamp until,
+                                                        const std::string& answer, int limit,
+                                                        Deadline deadline) override;
   absl::StatusOr<Floor> Compact(const CompactionStep& step, Deadline deadline) override;
 
  private:

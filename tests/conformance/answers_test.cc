@@ -135,6 +135,20 @@ TEST_P(JournalConformance, OldAnswersArePrunedOldestFirst) {
       << "a key is free once its answer is gone";
 }
 
+TEST_P(JournalConformance, ReplacedAnswersKeepTheirKeys) {
+  ASSERT_OK_AND_ASSIGN(KeptAnswer one, Keep(store().engine(), "one", "1"));
+  ASSERT_OK_AND_ASSIGN(KeptAnswer two, Keep(store().engine(), "two", "2", 1'000'000));
+  ASSERT_OK_AND_ASSIGN(const KeptAnswer young, Keep(store().engine(), "young", "3", 2'000'000));
+  const auto replace = [&] {
+    return journal().ReplaceAnswers(one.at, two.at, "gone", 1, Soon()).value();
+  };
+  EXPECT_THAT(replace(), ElementsAre(one.at));
+  EXPECT_THAT(replace(), ElementsAre(two.at));
+  EXPECT_THAT(replace(), ElementsAre());
+  one.answer = two.answer = "gone";
+  EXPECT_THAT(Kept(store().engine(), {"one", "two", "young"}), ElementsAre(one, two, young));
+}
+
 TEST_P(JournalConformance, AnswersSurviveAReopening) {
   ASSERT_OK_AND_ASSIGN(const KeptAnswer one, Keep(store().engine(), "one", "first"));
   ASSERT_OK_AND_ASSIGN(const KeptAnswer two,

@@ -51,11 +51,11 @@ class ChartRestoreTest(unittest.TestCase):
         self.addCleanup(self.api.helm, 4, "default", "uninstall", "--no-hooks", "halo")
         first = self.ready_pod()
         [pin] = blocks("Restoring Postgres", MANUAL)
-        self.shell("halo kill early --reason errors\n" + pin, first)
+        self.shell("halo kill early --kind experiment --reason errors\n" + pin, first)
         first.close()
         self.pods = [self.ready_pod(), self.ready_pod()]
         self.shell("pg_dump --format=custom --file halo.dump halo\n"
-                   "halo kill harmful --reason errors", self.pods[0])
+                   "halo kill harmful --kind experiment --reason errors", self.pods[0])
 
     def shell(self, script, pod=None):
         """`halo` reaches the pod as through a port-forward. No controller runs Helm's hooks."""
@@ -95,7 +95,8 @@ class ChartRestoreTest(unittest.TestCase):
     def test_running_pods_keep_the_denials(self):
         [save] = blocks("With running pods", MANUAL)
         restore, exchange, wait = blocks("Restore Postgres under running replicas")
-        self.shell(restore + save + "halo kill unsaved --reason errors\n" + exchange, self.pods[1])
+        kill = "halo kill unsaved --kind experiment --reason errors\n"
+        self.shell(restore + save + kill + exchange, self.pods[1])
         for pod in reversed(self.pods):
             self.assertTrue(pod.passes("liveness"))
             self.shell(wait, pod)

@@ -51,7 +51,7 @@ class RestoreTest(DatabaseCase):
         [back_up] = blocks("Back up Postgres")
         self.backup = self.machine.run(back_up + 'ls "$backups"/*').strip()
         self.add("later")
-        self.machine.run("halo kill harmful --reason errors")
+        self.machine.run("halo kill harmful --kind experiment --reason errors")
 
     def restore(self):
         self.machine.run(blocks("Restore Postgres")[1], backup=self.backup)

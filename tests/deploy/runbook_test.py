@@ -105,7 +105,8 @@ class RunbookUpgradeTest(RunbookCase):
         machine = self.machine
         shutil.copytree(ROOT / "tools/demo/policy", machine.etc / "policy")
         (machine.etc / "policy/rollouts.yaml").unlink()
-        machine.run('halo kill medium-2 --reason errors; echo "$HALO_SERVER" | put slack-url')
+        machine.run("halo kill medium-2 --kind experiment --reason errors")
+        machine.run('echo "$HALO_SERVER" | put slack-url')
         settings = (machine.etc / "halo.env").read_text()
         machine.configure(HALO_CONTROLLER="true", HALO_CLICKHOUSE_URL="http://127.0.0.1:8080",
                           HALO_POLICY_DIR="/etc/halo/policy",

@@ -84,7 +84,7 @@ class RecoveryTest(unittest.TestCase):
         [back_up] = blocks("Back up a data directory")
         machine.run(back_up)
         machine.add_cluster("lost")
-        machine.run("halo kill canary --reason errors")
+        machine.run("halo kill canary --kind experiment --reason errors")
         stop, restore, start = blocks("Restore a data directory")
         machine.run(stop + restore, backup=machine.run('ls "$backups"/*.db').strip())
         return start

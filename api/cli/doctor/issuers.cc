@@ -184,7 +184,7 @@ void CheckLogin(const policy::Policy& policy, const Portal* portal, Findings& fi
                   "Set both in the file of --portal-config.");
   }
   if (policy::LetsEverybodyLogIn(identity)) {
-    findings.Warn("login", "anybody with an account at " + identity.issuer + " can log in",
+    findings.Fail("login", "nobody can log in, because " + identity.issuer + " serves everybody",
                   "Set identity.allowedDomains or identity.requiredClaims.");
   }
   const FetchOptions access =

@@ -1,9 +1,11 @@
 #include "api/control/erasure/job.h"
 
+#include <algorithm>
 #include <set>
 
 #include "api/control/shared/documents.h"
 #include "api/control/shared/erasures.h"
+#include "api/dispatch/idempotency.h"
 #include "api/identity/secrets.h"
 #include "engine/base/guard.h"
 #include "engine/budgets.h"
@@ -137,11 +139,9 @@ class ErasureJob {
       const auto step = [&](const engine::DecideContext& context,
                             const engine::InTerm& term) -> absl::StatusOr<StepDecision> {
         ASSIGN_OR_RETURN(drafts, DraftErasure(subject_, scan_, context, &term, trusted_now));
-        store_time_ = context.clock;
         return StepDecision{.proposal = {drafts.records, {}}};
       };
       RETURN_IF_ERROR(lease_.Run(step).status());
-      store_time_known_at_ = engine::SystemClock().SinceBoot();
       drafts.AddTo(report_.erased);
       const engine::ViewPtr view = store_.main().Last();
       for (const engine::RecordDraft& draft : drafts.records) {
@@ -151,20 +151,21 @@ class ErasureJob {
     return absl::OkStatus();
   }
 
-  // The store can only drop responses by age. Those after the subject's last trace stay.
+  // The store can only find responses by their time. Those after the subject's last trace stay. The
+  // keys stay too, because a retry would otherwise repeat its write.
   absl::Status DropResponses() {
     constexpr int kBatch = 1000;
     std::int64_t& count = report_.erased["storedResponses"];
     const std::optional<engine::Timestamp> last = scan_.last_change();
     for (bool has_more = GUARD_AGAINST("erasure.responses", last.has_value()); has_more;) {
       RETURN_IF_ERROR(lease_.Hold());
-      const engine::Duration age =
-          std::chrono::microseconds(store_time_.micros - last.value_or(store_time_).micros - 1000) +
-          (engine::SystemClock().SinceBoot() - store_time_known_at_);
-      ASSIGN_OR_RETURN(const int dropped,
-                       store_.journal().PruneAnswers(age, kBatch, ErasureCallDeadline()));
-      count += dropped;
-      has_more = dropped == kBatch;
+      ASSIGN_OR_RETURN(
+          const std::vector<engine::Timestamp> dropped,
+          store_.journal().ReplaceAnswers(dropped_until_, last.value_or(dropped_until_),
+                                          ErasedAnswer(), kBatch, ErasureCallDeadline()));
+      count += std::ssize(dropped);
+      has_more = !dropped.empty();
+      dropped_until_ = has_more ? std::ranges::max(dropped) : dropped_until_;
     }
     return absl::OkStatus();
   }
@@ -255,8 +256,7 @@ class ErasureJob {
   // Some removed records name only the subject's device or request, so the scan misses them.
   std::map<StreamId, Position> written_;
   std::set<StreamId> compacted_;
-  engine::Timestamp store_time_;
-  engine::Duration store_time_known_at_ = {};
+  engine::Timestamp dropped_until_;  // No older response is left.
 };
 
 }  // namespace

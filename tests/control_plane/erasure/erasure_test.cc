@@ -196,6 +196,8 @@ TEST_P(ErasureTest, HerAddressStaysOnlyWhereRetainedSays) {
   ExpectRefusals(a());
   ExpectRefusals(second);
   EXPECT_EQ(kill().Header("idempotent-replayed"), "true");
+  EXPECT_THAT(AskForRing(kMalice, "reviews").Said(),
+              HasSubstr("409 the request with this Idempotency-Key was done"));
   ExpectOthersAreWhole();
   if (GetParam() == "Files") {
     EXPECT_THAT(Traces({"requests"}), IsEmpty());
@@ -214,6 +216,20 @@ TEST_P(ErasureTest, HerAddressStaysOnlyWhereRetainedSays) {
   Verify("audit");
   Verify("journal");
   EXPECT_EQ(a().Get("/api/v1/me", LogIn()).status, 200);
+}
+
+TEST_P(ErasureTest, ItKeepsRetryKeysAndTheLockOfADeactivation) {
+  Start();
+  const auto kill = [this](const std::string& verb, const HttpHeaders& headers) {
+    return a().Post("/api/v1/toggles/github-mcp/" + verb, R"({"reason":"r"})", headers);
+  };
+  EXPECT_EQ(kill("kill", WithRetryKey(As(kCarol))).status, 200);
+  EXPECT_EQ(kill("unkill", As(kCarol)).status, 200);
+  ScimPatch(a(), "Users/" + ProvisionUser(a(), kAlice), kDeactivate);
+  ASSERT_EQ(EraseAlice().Said(), "200");
+  EXPECT_EQ(kill("kill", WithRetryKey(As(kCarol))).status, 409);
+  EXPECT_EQ(a().Get("/api/v1/killswitch").Count("/killed"), 0);
+  EXPECT_EQ(a().Post("/api/v1/launch/laptop", "", As(kAlice)).Said(), "403 " + kTurnedAway);
 }
 
 class ErasureOnPostgresTest : public ErasureTest {};

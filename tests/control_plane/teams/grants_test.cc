@@ -115,6 +115,20 @@ ON_STORES(GrantsTest, "Files");
 class GrantsOnReplicasTest : public GrantsTest {};
 ON_STORES(GrantsOnReplicasTest, "Postgres");
 
+TEST_P(GrantsTest, ARetryAfterAChangeOfGrantsWritesNothing) {
+  const auto patch = [this](const std::vector<std::string>& groups) {
+    return a().Call({"PATCH", pay_, R"({"spec":{"size":1}})",
+                     With(Session(kAlice, groups), "Idempotency-Key", "once")});
+  };
+  EXPECT_EQ(patch({"pay"}).status, 200);
+  EXPECT_EQ(a().Call({"PATCH", pay_, R"({"spec":{"size":2}})", admin_}).status, 200);
+  EXPECT_EQ(patch({"pay"}).Header("idempotent-replayed"), "true");
+  for (const char* other : {"web", "admins"}) {
+    EXPECT_EQ(patch({"pay", other}).status, 409) << other;
+  }
+  EXPECT_EQ(a().Get(pay_).At("/spec/size"), "2");
+}
+
 TEST_P(GrantsTest, AnEditorActsOnlyInItsTenant) {
   const HttpHeaders editor = Token("editor", kOfPay);
   EXPECT_EQ(Patch(editor, pay_), 200);
