@@ -67,9 +67,9 @@ TEST_P(DoctorOutsideTest, AProviderThatServesEverybodyIsNamed) {
   Replace("policy/halos.yaml", "identity:",
           "identity:\n  clientID: halo\n  issuer: " + provider.url() +
               "/9188040d-6c67-4c5b-b112-36a304b66dad/v2.0");
-  EXPECT_THAT(Report(), HasSubstr("warn login anybody with an account"));
+  EXPECT_THAT(Report(), HasSubstr("fail login nobody can log in, because"));
   Replace("policy/halos.yaml", "identity:", "identity:\n  allowedDomains: [example.com]");
-  EXPECT_THAT(Report(), Not(HasSubstr("warn login anybody with an account")));
+  EXPECT_THAT(Report(), Not(HasSubstr("fail login nobody can log in, because")));
 }
 
 TEST_P(DoctorOutsideTest, UserInfoIsTried) {
