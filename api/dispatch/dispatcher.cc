@@ -12,7 +12,6 @@
 #include "api/dispatch/pending_writes.h"
 #include "api/http/gzip.h"
 #include "api/http/trace.h"
-#include "engine/base/check.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
@@ -77,27 +76,6 @@ void Contain(const Request& request, const auto& step) {
   }
 }
 
-// Kills and revocations must get through an overload. So must the writes that undo them, or a
-// later kill could overtake an unkill.
-bool IsUrgent(const Route& route) {
-  const bool is_privileged = route.access == Access::kOperate || route.access == Access::kAdmin ||
-                             route.access == Access::kScim;
-  return GUARD_AGAINST("overload.urgent", is_privileged) && route.method != Method::kGet;
-}
-
-std::shared_ptr<const Route> RowOf(Route route) {
-  // A read that has no cached form answers with newer data than the client has asked for.
-  if (route.method == Method::kGet) {
-    route.parameters.single.emplace_back("freshness");
-  }
-  if (const auto* read = std::get_if<Read>(&route.action); read != nullptr && TakesAsOf(*read)) {
-    route.parameters.single.push_back(kAsOf);
-  }
-  // Every viewer passes kResources, so a route that writes must demand more.
-  ENGINE_CHECK(route.access != Access::kResources || route.method == Method::kGet);
-  return std::make_shared<const Route>(std::move(route));
-}
-
 }  // namespace
 
 Dispatcher::Dispatcher(Router& router, Store& store, Workers& workers, const Admission& admission,
@@ -112,54 +90,6 @@ Dispatcher::Dispatcher(Router& router, Store& store, Workers& workers, const Adm
 
 void Dispatcher::StopWrites() {
   writes_->Stop();
-}
-
-void Dispatcher::Add(std::vector<Route> routes) {
-  for (Route& route : routes) {
-    const auto row = rows_.emplace_back(RowOf(std::move(route)));
-    router_.Handle(row->method, row->pattern, HandlerFor(row), {.never_refused = true});
-  }
-}
-
-void Dispatcher::AddWithOptionalCredential(Route route) {
-  const auto row = rows_.emplace_back(RowOf(route));
-  router_.Handle(row->method, row->pattern,
-                 WithOptionalCredential(std::move(route), HandlerFor(row)),
-                 {.never_refused = true});
-}
-
-Handler Dispatcher::WithOptionalCredential(Route route, Handler anonymous) {
-  route.access = Access::kSelf;
-  return [this, known = HandlerFor(RowOf(std::move(route))), anonymous = std::move(anonymous)](
-             const RequestPtr& request, Responder responder) {
-    if (!admission_.MayHaveCredential(*request)) {
-      return anonymous(request, std::move(responder));
-    }
-    const auto client = std::make_shared<Responder>(std::move(responder));
-    const auto answer = [post = post_, anonymous, request, client](Response response) {
-      if (response.status == 200) {
-        return client->Answer(std::move(response));
-      }
-      post([anonymous, request, client] { anonymous(request, std::move(*client)); });
-    };
-    known(request, Responder(answer));
-  };
-}
-
-Handler Dispatcher::HandlerFor(std::shared_ptr<const Route> row) {
-  return [this, row = std::move(row)](RequestPtr request, Responder responder) {
-    const auto job =
-        std::make_shared<Job>(Job{row, {std::move(request), {}}, std::move(responder)});
-    auto refusal =
-        parking_.Enter(row->access, IsUrgent(*row), policy_, store_, job->call, job->responder);
-    refusal ? job->responder.Answer(*std::move(refusal)) : Run(job);
-  };
-}
-
-void Dispatcher::Remove(Method method, const std::string& pattern) {
-  router_.Remove(method, pattern);
-  std::erase_if(rows_,
-                [&](const auto& row) { return row->method == method && row->pattern == pattern; });
 }
 
 void Dispatcher::Run(const JobPtr& job) {

@@ -15,6 +15,14 @@ inline bool TakesAsOf(const Read& read) {
   return read.lanes == Read::Lanes::kMain && !read.is_stream;
 }
 
+// Kills and revocations must get through an overload. So must the writes that undo them, or a
+// later kill could overtake an unkill.
+inline bool IsUrgent(const Route& route) {
+  const bool is_privileged = route.access == Access::kOperate || route.access == Access::kAdmin ||
+                             route.access == Access::kScim;
+  return GUARD_AGAINST("overload.urgent", is_privileged) && route.method != Method::kGet;
+}
+
 struct Dispatcher::Job {
   std::shared_ptr<const Route> route;
   Call call;

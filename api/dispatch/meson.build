@@ -1,6 +1,6 @@
 # Capabilities use this framework for routes, flags, credentials, the store and background work.
 dispatch_lib = static_library('dispatch', files('answer_compression.cc', 'catch_up.cc'),
-  files('cache_folder.cc'),
+  files('cache_folder.cc', 'dispatcher_routes.cc'),
   files('admission.cc', 'caller.cc', 'commit.cc', 'cursor.cc', 'dispatcher.cc',
         'event_feed.cc', 'flag.cc', 'idempotency.cc', 'intent.cc', 'leader_job.cc', 'listing.cc',
         'mutation.cc', 'parameters.cc', 'past.cc', 'readiness.cc', 'recent.cc', 'seal.cc',
