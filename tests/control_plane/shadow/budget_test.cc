@@ -86,7 +86,8 @@ TEST_P(ShadowDatabaseTest, KC25NothingIsSentWhileTheDatabaseIsAway) {
 
 TEST_P(ShadowDatabaseTest, RefusesAnUnmigratedDatabaseUnlessItMayMigrate) {
   Query("delete from halo_schema_migrations where version = 8");
-  EXPECT_THAT(Shell("halo-shadow"), HasSubstr("is missing; run `halo-server migrate`"));
+  EXPECT_THAT(Shell("halo-shadow -pair-key-file key"),
+              HasSubstr("is missing; run `halo-server migrate`"));
   Write("database", store->owner_url());
   EXPECT_EQ(Serve("-auto-migrate").Post(), "202");
 }
