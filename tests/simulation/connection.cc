@@ -272,6 +272,16 @@ class RemoteJournal final : public engine::Journal {
     });
   }
 
+  StatusOr<std::vector<engine::Timestamp>> ReplaceAnswers(engine::Timestamp from,
+                                                          engine::Timestamp until,
+                                                          const std::string& answer, int limit,
+                                                          Deadline deadline) override {
+    return channel_.Call(deadline,
+                         [&](Incarnation& server) -> StatusOr<std::vector<engine::Timestamp>> {
+                           return server.ReplaceAnswers(from, until, answer, limit);
+                         });
+  }
+
   StatusOr<engine::Floor> Compact(const engine::CompactionStep& step, Deadline deadline) override {
     return channel_.Call(deadline, [&](Incarnation& server) { return server.Compact(step); });
   }

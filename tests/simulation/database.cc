@@ -154,6 +154,15 @@ int Incarnation::PruneAnswers(engine::Duration age, int limit) {
   return static_cast<int>(fewer->Prune(AnswersBefore(Now(), age), static_cast<std::size_t>(limit)));
 }
 
+std::vector<engine::Timestamp> Incarnation::ReplaceAnswers(engine::Timestamp from,
+                                                           engine::Timestamp until,
+                                                           const std::string& answer, int limit) {
+  const engine::MutexLock held(database_.mutex_);
+  const auto changed = std::make_shared<engine::AnswerTable>(*answers_);
+  answers_ = changed;
+  return changed->Replace(from, until, answer, static_cast<std::size_t>(limit));
+}
+
 RowTable& Incarnation::TableToChange() {
   if (table_.use_count() > 1) {
     table_ = std::make_shared<RowTable>(*table_);

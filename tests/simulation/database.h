@@ -55,6 +55,8 @@ class Incarnation final : public engine::memory::Rows {
                       std::span<const engine::KeptAnswer> answers);
   absl::StatusOr<engine::Floor> Compact(const engine::CompactionStep& step);
   int PruneAnswers(engine::Duration age, int limit);
+  std::vector<engine::Timestamp> ReplaceAnswers(engine::Timestamp from, engine::Timestamp until,
+                                                const std::string& answer, int limit);
 
   absl::Status Change(const engine::memory::RowKey& key, const Decide& decide,
                       engine::Deadline deadline) override;
