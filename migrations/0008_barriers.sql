@@ -1,5 +1,6 @@
 -- Makes the database refuse releases up to 0.4.0, and adds the barrier by which a program on the
--- library keeps 0.5.0 and 0.6.0 out. It changes no record.
+-- library keeps 0.5.0 and 0.6.0 out. It also marks a restored dump of those releases. It changes
+-- no record.
 --
 -- It may run again over its own objects, which `pg_restore --clean` of an older dump leaves behind.
 --
@@ -60,6 +61,18 @@ begin
   end loop;
 end
 $$;
+
+-- A server holds a store whose recorded location is not its present one. Earlier releases recorded
+-- no location, but they noted each database that they served. If this is none of those, the tables
+-- come from a dump or a copy.
+insert into halo_kv (key, value)
+select 'recovery/location', 'a backup'
+from halo_epoch note, pg_control_system() cluster
+where note.server_start = '-infinity'
+having not bool_or(
+  note.system_identifier = cluster.system_identifier
+  and note.timeline::oid = substring(pg_relation_filepath('halo_journal'), '([0-9]+)/[0-9]+$')::oid)
+on conflict do nothing;
 
 comment on table halo_heartbeat is 'Unused. Releases 0.5.0 and 0.6.0 still read it.';
 comment on column halo_beats.feature_level is 'Always 3. Releases 0.5.0 and 0.6.0 still read it.';

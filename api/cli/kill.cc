@@ -84,8 +84,8 @@ absl::Status FindInPolicy(const KillFlags& flags, std::set<Target>& found) {
   }
   // A kill of the wrong kind would look like a success, and stop nothing.
   if (found.empty() && toggles.is_null() && !flags.unkill) {
-    return absl::InvalidArgumentError("the server shows no policy that says what " + flags.name +
-                                      " is: add --kind experiment or --kind toggle");
+    return absl::InvalidArgumentError("the server has no policy, or cannot say now what " +
+                                      flags.name + " is: add --kind experiment or --kind toggle");
   }
   const bool is_rollout = TextAt(rollout, "rollout.name") == flags.name;
   return is_rollout && found.empty() ? target.status() : absl::OkStatus();

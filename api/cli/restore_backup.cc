@@ -130,11 +130,17 @@ absl::StatusOr<engine::View> ReadableState(engine::Journal& journal, engine::Fol
   return view;
 }
 
+struct ReplacedStore {
+  std::vector<std::string> unread;  // Damage must not stop a restore, so it is only listed.
+  engine::Tx known = {};            // Its snapshots know the backup's store up to here.
+  bool was_held = false;
+};
+
 // Saves the snapshots that a server saves when it stops. The next start finds them ahead of the
-// store, and commits their denials again. Damage must not stop a restore, so it goes to `unread`.
-// `known` gets the transaction up to which they know the backup's store.
+// store, and commits their denials again.
 absl::Status SaveReplacedState(const RestoreBackupFlags& flags, bool is_other,
-                               std::vector<std::string>& unread, engine::Tx& known) {
+                               ReplacedStore& replaced) {
+  auto& [unread, known, was_held] = replaced;
   const auto store = OpenStore(flags.store, Stores::kAny);
   if (absl::IsDataLoss(store.status()) || absl::IsFailedPrecondition(store.status())) {
     unread.push_back(engine::MessageOf(store.status()));
@@ -145,6 +151,7 @@ absl::Status SaveReplacedState(const RestoreBackupFlags& flags, bool is_other,
   if (StoreLayout::Of(journal.catalogue()).is_program) {
     return absl::OkStatus();  // Only the server has denials.
   }
+  was_held = recovery::ReadWhereabouts(**store).value_or(recovery::Whereabouts()).is_restored();
   ASSIGN_OR_RETURN(
       const auto snapshots,
       engine::SnapshotDirectory::Open(flags.cache_dir.empty() ? flags.store.data_dir + "/snapshots"
@@ -214,15 +221,14 @@ absl::Status RestoreBackupFile(const RestoreBackupFlags& flags, Format format, s
     return absl::FailedPreconditionError(
         flags.store.data_dir + " has no store; check --data-dir, or give --create for a new one");
   }
-  std::vector<std::string> unread;
+  ReplacedStore replaced;
   bool is_other = false;
-  engine::Tx known{};
   const engine::file::RestoreOptions options{
       .backup = flags.file,
       .dir = flags.store.data_dir,
       .keep = flags.keep.empty() ? PlaceForReplacedStore(flags.file) : flags.keep,
       .check_backup = std::bind_front(CheckBackupsStore, std::cref(flags), std::ref(is_other)),
-      .before_replacing = [&] { return SaveReplacedState(flags, is_other, unread, known); }};
+      .before_replacing = [&] { return SaveReplacedState(flags, is_other, replaced); }};
   Progress progress("verifying and restoring the backup", 0);
   progress.ShowLabel();
   ASSIGN_OR_RETURN(const engine::file::Restored restored, engine::file::RestoreBackup(options));
@@ -231,8 +237,10 @@ absl::Status RestoreBackupFile(const RestoreBackupFlags& flags, Format format, s
   for (const engine::StreamTail& tail : restored.tails) {
     last = std::max(last, tail.tx);
   }
-  JsonObject result{
-      {"file", flags.file}, {"tx", Raw(last)}, {"verified", true}, {"unread", JsonTexts(unread)}};
+  JsonObject result{{"file", flags.file},
+                    {"tx", Raw(last)},
+                    {"verified", true},
+                    {"unread", JsonTexts(replaced.unread)}};
   if (restored.has_replaced) {
     result.emplace("kept", options.keep);
   }
@@ -241,11 +249,11 @@ absl::Status RestoreBackupFile(const RestoreBackupFlags& flags, Format format, s
   }
   if (IsProgramStore(flags.store)) {
     result.emplace("programStore", true);
-  } else if (known < last) {
+  } else if (replaced.known < last || replaced.was_held) {
     // Nothing here knows what followed the backup, so the next start must hold the store.
     result.emplace("needsConfirmation", true);
     ASSIGN_OR_RETURN(const auto store, OpenRestoredStore(flags.store, Stores::kServerOnly));
-    RETURN_IF_ERROR(recovery::MarkAsRestored(*store));
+    RETURN_IF_ERROR(recovery::MarkAsRestored(*store, replaced.was_held));
   }
   return PrintResult(JsonValue(std::move(result)), format, out, PrintRestoredBackup);
 }

@@ -111,9 +111,13 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
         {"large_group", "mv kept/large-group data"},
         {"restored", ""},
         {"imported", ""}};
-    // A psql from before August 2025 does not know \restrict.
+    // A psql from before August 2025 does not know \restrict. The database stands in for the one
+    // that was dumped, so it must not have that one's note.
     const std::string prelude = R"(
-      load() { zgrep -vE '^\\(un)?restrict ' "$1" | psql -Xq -v ON_ERROR_STOP=1 "$2"; }
+      load() {
+        zgrep -vE '^\\(un)?restrict ' "$1" | psql -Xq -v ON_ERROR_STOP=1 "$2"
+        psql -Xq -c "delete from halo_epoch where server_start = '-infinity'" "$2"
+      }
       [ ! -e "$0/kept.tar.gz" ] || tar --no-same-owner -xzf "$0/kept.tar.gz"
     )";
     ASSERT_OK(support::RunToSuccess(

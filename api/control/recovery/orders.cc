@@ -7,6 +7,7 @@ namespace api::recovery {
 namespace {
 
 constexpr char kLocationRow[] = "recovery/location";
+constexpr char kAfterHold[] = "a backup in the place of a held store";
 
 absl::StatusOr<std::string> RowOfOrder(engine::Engine& engine, OrderKind kind) {
   ASSIGN_OR_RETURN(const std::string location, engine.presence().ReadLocation(StepDeadline()));
@@ -14,6 +15,10 @@ absl::StatusOr<std::string> RowOfOrder(engine::Engine& engine, OrderKind kind) {
 }
 
 }  // namespace
+
+bool Whereabouts::needs_admin() const {
+  return recorded == kAfterHold;
+}
 
 absl::StatusOr<Whereabouts> ReadWhereabouts(engine::Engine& engine) {
   // If the database is replaced between these two reads, the store counts as restored.
@@ -28,8 +33,8 @@ absl::Status RecordLocation(engine::Engine& engine, const std::string& location)
              : engine.key_value().Put(kLocationRow, location, std::nullopt, StepDeadline());
 }
 
-absl::Status MarkAsRestored(engine::Engine& engine) {
-  return RecordLocation(engine, "a backup");
+absl::Status MarkAsRestored(engine::Engine& engine, bool needs_admin) {
+  return RecordLocation(engine, needs_admin ? kAfterHold : "a backup");
 }
 
 absl::Status LeaveOrder(engine::Engine& engine, OrderKind kind, const Order& order) {

@@ -15,6 +15,7 @@ namespace api::recovery {
 // Where the store is, and where a server has last vouched for it.
 struct Whereabouts {
   bool is_restored() const { return recorded.has_value() && *recorded != location; }
+  bool needs_admin() const;
 
   std::string location;
   std::optional<std::string> recorded;
@@ -22,8 +23,9 @@ struct Whereabouts {
 absl::StatusOr<Whereabouts> ReadWhereabouts(engine::Engine& engine);
 // From now on the store counts as not restored, for as long as it stays at `location`.
 absl::Status RecordLocation(engine::Engine& engine, const std::string& location);
-// A data directory has no location, so whoever knows of its restore marks it.
-absl::Status MarkAsRestored(engine::Engine& engine);
+// A data directory has no location, so whoever knows of its restore marks it. If the backup has
+// replaced a held store, no state of that store may answer for it, so it `needs_admin`.
+absl::Status MarkAsRestored(engine::Engine& engine, bool needs_admin = false);
 
 // What an admin has decided with a command that works on the store itself.
 struct Order {

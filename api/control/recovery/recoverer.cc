@@ -348,9 +348,10 @@ absl::Status Recoverer::RecordLosses(const std::vector<Comparison>& comparisons)
       losses.push_front(&comparison);
     }
   }
-  // A state that the backup has overtaken says nothing of the time after the backup.
+  // A state that the backup has overtaken says nothing of the time after the backup. Nor does an
+  // audit alone, which is all that a replica saves of a store that it holds.
   const auto reaches_end = [](const Comparison& one) { return one.kept->tx >= one.now->tx; };
-  if (!losses.empty() || lost_audit || std::ranges::any_of(comparisons, reaches_end)) {
+  if (!losses.empty() || std::ranges::any_of(comparisons, reaches_end)) {
     restore_hold_.NoteMemory(std::ranges::none_of(comparisons, &Comparison::is_foreign));
   }
   if (losses.empty() && (lost_audit || owes_loss_)) {

@@ -76,6 +76,7 @@ absl::Status RestoreHold::Review(const std::function<absl::Status()>& catch_up) 
   RETURN_IF_ERROR(store_.main().Last()->refusal);
   bool holds = false;
   if (found.is_restored()) {
+    remembers_ = remembers_ && !found.needs_admin();
     ASSIGN_OR_RETURN(const bool is_answered, Answer(found.location));
     holds = !is_answered;
   }

@@ -29,9 +29,10 @@ bool NeedsAPerson(Access access, std::string_view route, bool is_mutation) {
   if (GUARD_AGAINST("service-token.no-erasure", route.starts_with("/api/v1/users/erase"))) {
     return true;
   }
-  return is_mutation && (access == Access::kSession || access == Access::kApprove ||
-                         route == kServiceTokensPath || route == "/api/v1/login-links" ||
-                         route == "/api/v1/recovery/apply" || route == "/api/v1/recovery/save");
+  return is_mutation &&
+         (access == Access::kSession || access == Access::kApprove || route == kServiceTokensPath ||
+          route == "/api/v1/login-links" || route == "/api/v1/recovery/apply" ||
+          route == "/api/v1/recovery/confirm" || route == "/api/v1/recovery/save");
 }
 
 // A token that is cut, quoted or sent without `Bearer` must not pass as no credential. Halos'

@@ -101,7 +101,11 @@ class LostPlane : public Plane {
     return a().Call({method, path, body, support::HaloServer::Admin()});
   }
   support::Finished Recover(std::vector<std::string> args) {
-    args.insert(args.begin(), {support::Program("halo"), "recover"});
+    args.insert(args.begin(), "recover");
+    return AsOperator(std::move(args));
+  }
+  support::Finished AsOperator(std::vector<std::string> args) {
+    args.insert(args.begin(), support::Program("halo"));
     return Must(support::RunProcess(
         {.argv = args,
          .env = {"HALO_SERVER=" + a().server->url(),

@@ -22,6 +22,7 @@ class HeldStoreTest : public LostPlane {
   void BackUpAndKill(const std::vector<std::string>& env = {}) {
     Start(env);
     cluster = Cluster("disk");
+    token_id = a().Post("/api/v1/service-tokens", R"({"name":"ci","role":"viewer"})").At("/id");
     if (GetParam() == "Files") {
       BackUp();
     } else {
@@ -42,9 +43,9 @@ class HeldStoreTest : public LostPlane {
            PathOf("backup.db")});
       return;
     }
-    const std::string url = Must(support::SharedCluster().CreateDatabase("restored"));
-    Run({"pg_restore", "-1", "-d", url, PathOf("backup.db")});
-    Write("url", support::WithRole(url, "halo_app"));
+    restored_url = Must(support::SharedCluster().CreateDatabase("restored"));
+    Run({"pg_restore", "-1", "-d", restored_url, PathOf("backup.db")});
+    Write("url", support::WithRole(restored_url, "halo_app"));
   }
 
   void RestoreInPlace() {
@@ -73,6 +74,8 @@ class HeldStoreTest : public LostPlane {
   }
 
   std::string cluster;
+  std::string token_id;
+  std::string restored_url;
 };
 ON_BOTH_STORES(HeldStoreTest);
 
@@ -84,6 +87,9 @@ TEST_P(HeldStoreTest, TakesOnlyKillsUntilAnAdminConfirmsIt) {
   EXPECT_THAT(Recover({}).out, HasSubstr("halo recover confirm"));
   EXPECT_EQ(a().Post(kKill, kWhy).status, 200);
   EXPECT_EQ(a().Post(kUnkill).status, 503);
+  EXPECT_THAT(AsOperator({"tokens", "revoke", "ci", "--reason", "again"}).err,
+              HasSubstr("give the token's whole id"));
+  EXPECT_EQ(AsOperator({"tokens", "revoke", token_id, "--reason", "again"}).exit.code, 0);
   EXPECT_EQ(a().Post("/api/v1/recovery/confirm", R"({"reason":" "})").status, 400);
 
   // What it has saved of the restored store is no memory of the original.
@@ -99,6 +105,26 @@ TEST_P(HeldStoreTest, TakesOnlyKillsUntilAnAdminConfirmsIt) {
   Start();
   EXPECT_TRUE(Serves(a()));
   EXPECT_EQ(a().Post("/api/v1/recovery/confirm", kWhy).At("/confirmed"), "false");
+}
+
+TEST_P(HeldStoreTest, AKillDuringTheHoldIsNoMemoryForTheNextRestore) {
+  ASSERT_NO_FATAL_FAILURE(BackUpAndKill());
+  RestoreElsewhere();
+  flags["cache-dir"] = PathOf("cache");
+  Start();
+  ASSERT_NO_FATAL_FAILURE(ExpectHold(a()));
+  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
+  if (GetParam() == "Files") {
+    Must(a().server->Stop());
+    Run({support::Program("halo"), "restore-backup", "--data-dir", store->data_dir(), "--cache-dir",
+         PathOf("cache"), PathOf("backup.db")});
+  } else {
+    RestoreElsewhere();
+  }
+  Start();
+  ASSERT_NO_FATAL_FAILURE(ExpectHold(a()));
+  EXPECT_EQ(a().Post("/api/v1/recovery/confirm", kWhy).At("/confirmed"), "true");
+  EXPECT_TRUE(Serves(a()));
 }
 
 TEST_P(HeldStoreTest, CanBeConfirmedBeforeTheStartButNotBeforeTheRestore) {
@@ -232,12 +258,23 @@ TEST_P(HeldDatabaseTest, ARunningReplicaAnswersForARestoreWithOrWithoutALoss) {
   }
 }
 
-TEST_P(HeldDatabaseTest, AStoreThatAnOlderReleaseHasServedStartsAsBefore) {
+TEST_P(HeldDatabaseTest, AStoreOfAnOlderReleaseStartsAsBeforeButItsDumpIsHeld) {
+  const auto migrate = [this](const std::string& url) {
+    Must(support::Sql(url,
+                      "delete from halo_kv where key = 'recovery/location';"
+                      "delete from halo_schema_migrations where version = 8"));
+    Run({support::Program("halo-server"), "migrate", "--database-url-file", Write("owner", url)});
+  };
   ASSERT_NO_FATAL_FAILURE(BackUpAndKill());
   Must(a().server->Stop());
-  Must(support::Sql(store->owner_url(), "delete from halo_kv where key = 'recovery/location'"));
+  migrate(store->owner_url());
   Start();
   EXPECT_TRUE(Serves(a()));
+
+  RestoreElsewhere();
+  migrate(restored_url);
+  Start();
+  ExpectHold(a());
 }
 
 TEST_P(HeldDatabaseTest, ARestartAndAFailoverNeedNoConfirmation) {
