@@ -5,6 +5,7 @@
 #include "api/common/quoting.h"
 #include "api/common/shortened.h"
 #include "api/spec_schema/defaults.h"
+#include "api/spec_schema/rule.h"
 #include "api/spec_schema/rule_check.h"
 #include "api/spec_schema/values.h"
 
@@ -46,8 +47,12 @@ bool DropsRules(const SpecSchema& before, const SpecSchema& after) {
     if (old == nullptr || !seen.emplace(old, found).second) {
       continue;
     }
+    const auto is_gone = [&now](const auto& rule) {
+      return std::ranges::count(now.rules, rule->hash, &ValidationRule::hash) == 0;
+    };
     // Schemas that are too large to compare may have lost a rule.
-    if (now.rules.size() < old->rules.size() || !steps.Spend(1 + old->properties.size())) {
+    if (!steps.Spend(1 + old->properties.size() + old->rules.size() * now.rules.size()) ||
+        std::ranges::any_of(old->rules, is_gone)) {
       return true;
     }
     pending.emplace_back(old->items, now.items);

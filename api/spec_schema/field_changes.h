@@ -12,7 +12,7 @@ namespace api {
 
 struct Shape;
 
-// Whether `after` turns the rules of `before` off, or has fewer validation rules for some field.
+// Whether `after` turns the rules of `before` off, or lacks or rewrites one of them.
 bool DropsRules(const SpecSchema& before, const SpecSchema& after);
 
 class FieldChanges {

@@ -8,6 +8,7 @@
 #include "api/common/shortened.h"
 #include "api/spec_schema/keywords.h"
 #include "api/spec_schema/rule_values.h"
+#include "engine/base/checksum.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "projections/cel/parser.h"
@@ -179,6 +180,7 @@ absl::StatusOr<std::shared_ptr<const ValidationRule>> RuleReader::Read(const Jso
   const std::string source = fields.RequiredText("rule");
   ValidationRule rule;
   rule.name = ShortenedToBytes(source, 200);
+  rule.hash = engine::Checksum64(source);
   rule.bytes = json.size();
   rule.message = fields.Text("message");
   rule.field_path = ReadFieldPath(fields);

@@ -13,9 +13,10 @@ inline constexpr std::size_t kMaxRuleMemory = std::size_t{64} << 20;
 
 // The expressions have the variables `self` and `oldSelf`. Immutable, so thread-safe.
 struct ValidationRule {
-  std::string name;       // The start of its text.
-  std::size_t bytes = 0;  // The size of the entry as JSON.
-  std::string fault;      // Why it cannot run anywhere, or empty.
+  std::string name;        // The start of its text.
+  std::uint64_t hash = 0;  // Of its whole text.
+  std::size_t bytes = 0;   // The size of the entry as JSON.
+  std::string fault;       // Why it cannot run anywhere, or empty.
   projections::cel::Expression condition;
   bool uses_old_self = false;
   bool has_optional_old_self = false;
