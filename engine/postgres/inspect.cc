@@ -69,7 +69,7 @@ absl::Status InspectSchema(const Connection& connection, pqxx::nontransaction& w
   RETURN_IF_ERROR(found.path_fit);
   const std::optional<std::string>& schema = *located;
   if (!schema) {
-    return CheckApplied(EmbeddedMigrations(), {});
+    return NoStoreError();
   }
   found.other_roles = FindOtherRoles(work, *schema);
   found.row_security = FindRowSecurity(work, *schema);

@@ -68,10 +68,7 @@ absl::StatusOr<std::string> SchemaToUse(const Connection& connection, pqxx::tran
     }
   }
   if (!may_create) {
-    return absl::FailedPreconditionError(absl::StrFormat(
-        "the database has no store, and a new one would lack all kills and revocations; check the "
-        "URL or restore a backup, or for a first installation run %s",
-        CuresOfProgram().new_store));
+    return NoStoreError();
   }
   return SchemaForNewStore(connection, work);
 }

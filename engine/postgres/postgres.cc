@@ -196,8 +196,7 @@ absl::StatusOr<std::string> PrepareSchema(Connection& connection, const Catalogu
     work.exec(StallLimitSql());
     ASSIGN_OR_RETURN(const std::optional<std::string> found, FindSchema(connection, work));
     if (!found.has_value()) {
-      return absl::FailedPreconditionError(
-          absl::StrFormat("the database has none of our tables; run %s", CuresOfProgram().migrate));
+      return NoStoreError();
     }
     schema = *found;
     ASSIGN_OR_RETURN(const std::vector<AppliedMigration> applied, ReadApplied(work, schema));

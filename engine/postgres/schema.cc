@@ -114,6 +114,13 @@ absl::StatusOr<std::optional<std::string>> FindSchema(const Connection& connecti
       CuresOfProgram().new_store));
 }
 
+absl::Status NoStoreError() {
+  return absl::FailedPreconditionError(
+      absl::StrFormat("the database has no store; check the URL or restore a backup, or for a "
+                      "first installation run %s",
+                      CuresOfProgram().new_store));
+}
+
 absl::StatusOr<std::string> SchemaForNewStore(const Connection& connection,
                                               pqxx::transaction_base& work) {
   const pqxx::result usable =

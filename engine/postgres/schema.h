@@ -26,6 +26,9 @@ namespace engine::postgres::inline libhalo {
 absl::StatusOr<std::optional<std::string>> FindSchema(const Connection& connection,
                                                       pqxx::transaction_base& work);
 
+// The error for a database without Halo's tables, which may be new or may have lost them.
+absl::Status NoStoreError();
+
 // Returns the first schema of the search path that the role may use, whatever the later ones have.
 // Fails with kFailedPrecondition if there is none.
 absl::StatusOr<std::string> SchemaForNewStore(const Connection& connection,

@@ -113,8 +113,8 @@ TEST_F(LibraryTest, SessionsAndErrorsNameTheProgramAndItsOwnCures) {
                 .value(),
             "store_test");
   EXPECT_THAT(Store::Open(NewDatabase(), {kAccounts}, {.migrate = false}).status().ToString(),
-              HasSubstr(std::string(CuresOfProgram().migrate)));
-  EXPECT_THAT(std::string(CuresOfProgram().migrate), HasSubstr("engine::postgres::Migrate"));
+              HasSubstr(std::string(CuresOfProgram().new_store)));
+  EXPECT_THAT(std::string(CuresOfProgram().new_store), HasSubstr("engine::postgres::Migrate"));
   EXPECT_THAT(Store::Open("postgresql://db.invalid/a", {kAccounts}).status().ToString(),
               HasSubstr("Options::insecure_tls allows it"));
 }
