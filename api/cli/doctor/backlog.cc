@@ -37,8 +37,8 @@ void JudgeAdapterBacklog(const JsonValue& backlog, Findings& findings) {
     what += absl::StrFormat(", which leaves out %.0f of them", unserved);
   }
   findings.Warn("adapters", what,
-                unserved > 0 ? "Start the adapter. If it runs without `halo adapter run`, or with "
-                               "an issuer's token, read its log."
+                unserved > 0 ? "Start the adapter. If it runs without `halo adapter run`, or for "
+                               "one tenant only, read its log."
                              : "Read the runner's log, and `halo get KIND --reports`.");
 }
 
