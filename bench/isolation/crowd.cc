@@ -17,7 +17,7 @@
 
 namespace bench {
 
-class Crowd::Client {
+class ClientCrowd::Client {
  public:
   explicit Client(const LoadTarget& target) : fd_(Endpoint::Loopback(target.ports[0]).Connect()) {
     ENGINE_CHECK(fd_ >= 0);
@@ -88,23 +88,23 @@ class Crowd::Client {
   bool has_ended_ = false;
 };
 
-Crowd::Crowd(const LoadTarget& target, std::size_t count, const support::HttpRequest& request,
-             Reading reading)
+ClientCrowd::ClientCrowd(const LoadTarget& target, std::size_t count,
+                         const support::HttpRequest& request, Reading reading)
     : request_(RequestBytes(request, target)), reading_(reading) {
   while (clients_.size() < count) {
     clients_.push_back(std::make_unique<Client>(target));
   }
 }
 
-Crowd::~Crowd() {
+ClientCrowd::~ClientCrowd() {
   Stop();
 }
 
-void Crowd::Start(engine::Duration ramp) {
+void ClientCrowd::Start(engine::Duration ramp) {
   thread_ = engine::Thread("crowd", [this, ramp] { Run(ramp); });
 }
 
-std::string Crowd::Stop() {
+std::string ClientCrowd::Stop() {
   is_stopped_ = true;
   thread_.Join();
   std::map<std::string, int> counts;
@@ -118,7 +118,7 @@ std::string Crowd::Stop() {
   return text;
 }
 
-void Crowd::Run(engine::Duration ramp) {
+void ClientCrowd::Run(engine::Duration ramp) {
   const int epoll = epoll_create1(EPOLL_CLOEXEC);
   std::array<epoll_event, 64> events = {};
   auto next = clients_.begin();

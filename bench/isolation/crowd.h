@@ -1,5 +1,6 @@
-// A Crowd is many clients that each send the same request once, and then keep their connections.
-// Unlike HttpLoad, it sends without blocking, and lets the server refuse or close at any time.
+// A ClientCrowd is many clients that each send the same request once, and then keep their
+// connections. Unlike HttpLoad, it sends without blocking, and lets the server refuse or close at
+// any time.
 
 #pragma once
 
@@ -14,16 +15,16 @@
 namespace bench {
 
 // One thread. It ends the program if it cannot connect.
-class Crowd {
+class ClientCrowd {
  public:
   enum class Reading { kEverything, kNothing };
 
   // Connects to the target's first server, and sends nothing yet.
-  Crowd(const LoadTarget& target, std::size_t count, const support::HttpRequest& request,
-        Reading reading = Reading::kEverything);
-  ~Crowd();
-  Crowd(const Crowd&) = delete;
-  Crowd& operator=(const Crowd&) = delete;
+  ClientCrowd(const LoadTarget& target, std::size_t count, const support::HttpRequest& request,
+              Reading reading = Reading::kEverything);
+  ~ClientCrowd();
+  ClientCrowd(const ClientCrowd&) = delete;
+  ClientCrowd& operator=(const ClientCrowd&) = delete;
 
   // Sends and reads on a thread of its own. The clients begin evenly over `ramp`.
   void Start(engine::Duration ramp = {});

@@ -62,7 +62,7 @@ std::string StoreAndWatch(const HaloSite& site, std::size_t count, std::size_t s
 
 struct NamedCrowd {
   const char* name;
-  std::unique_ptr<Crowd> crowd;
+  std::unique_ptr<ClientCrowd> crowd;
   engine::Duration ramp = {};
 };
 
@@ -77,14 +77,14 @@ std::vector<NamedCrowd> GatherCrowds(HaloSite& site, std::size_t divisor) {
   const std::string id =
       CallOnce(site.target(), 0, NewClusterWith("{}")).body.substr(sizeof(R"({"id":)"), 36);
   const auto crowd = [&](std::size_t count, const support::HttpRequest& request,
-                         Crowd::Reading reading = Crowd::Reading::kEverything) {
-    return std::make_unique<Crowd>(site.target(), std::max<std::size_t>(count / divisor, 1),
-                                   request, reading);
+                         ClientCrowd::Reading reading = ClientCrowd::Reading::kEverything) {
+    return std::make_unique<ClientCrowd>(site.target(), std::max<std::size_t>(count / divisor, 1),
+                                         request, reading);
   };
   std::vector<NamedCrowd> crowds;
   crowds.push_back({"lists of 2 MB", crowd(300, {"GET", clusters + "?size=100"}), kStallLength});
-  crowds.push_back({"", crowd(450, {"GET", small_watch}, Crowd::Reading::kNothing)});
-  crowds.push_back({"", crowd(450, {"GET", large_watch}, Crowd::Reading::kNothing)});
+  crowds.push_back({"", crowd(450, {"GET", small_watch}, ClientCrowd::Reading::kNothing)});
+  crowds.push_back({"", crowd(450, {"GET", large_watch}, ClientCrowd::Reading::kNothing)});
   crowds.push_back({"watches that read", crowd(100, {"GET", small_watch})});
   crowds.push_back(
       {"patches of 206 kB",
