@@ -128,7 +128,7 @@ class Server:
         # An older release refuses this command, and makes the store when it starts.
         subprocess.run([programs / "halo-server", "migrate", "--new-store",
                         f"--data-dir={flags['data-dir']}"],
-                       env={}, capture_output=True, check=False)
+                       env=dict[str, str](), capture_output=True, check=False)
         process = cleanup.enter_context(subprocess.Popen(
             [programs / "halo-server", "serve", *(f"--{k}={v}" for k, v in flags.items())],
             cwd=site.root, env={"HOME": str(site.root), **inherited}, stdout=subprocess.PIPE,

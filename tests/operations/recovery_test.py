@@ -4,6 +4,7 @@ import contextlib
 import datetime
 import json
 import re
+import secrets
 import unittest
 
 from machine import CLUSTERS, Folder, reserve_port, until
@@ -11,6 +12,7 @@ from portal import add_portal, session
 from runbook import blocks
 
 CHANNELS = "/api/hyperfleet/v1/channels"
+COLLEAGUE = secrets.token_hex(32)
 
 
 class RecoveryTest(unittest.TestCase):
@@ -18,7 +20,7 @@ class RecoveryTest(unittest.TestCase):
         self.cleanup = self.enterContext(contextlib.ExitStack())
         self.machine = Folder(self.cleanup)
         with (self.machine.etc / "admin-tokens").open("a") as tokens:
-            tokens.write(f"colleague:{'c' * 64}\n")
+            tokens.write(f"colleague:{COLLEAGUE}\n")
 
     def send(self, method, path, body=None, token=""):
         self.machine.run(
@@ -114,7 +116,7 @@ class RecoveryTest(unittest.TestCase):
         with self.assertRaisesRegex(AssertionError, "exited with 1:"):
             machine.run(confirm, **inputs)
         self.assertIn(user, machine.run("halo devices"))
-        self.assertIn("RETAINED", machine.run(confirm, HALO_TOKEN="c" * 64, **inputs))
+        self.assertIn("RETAINED", machine.run(confirm, HALO_TOKEN=COLLEAGUE, **inputs))
         self.assertNotIn(user, machine.run("halo devices"))
         self.assertEqual(machine.request("/api/v1/me", header=person)[0], 401)
 

@@ -66,6 +66,7 @@ class Client:
 
     def __init__(self, server, team):
         self.server, self.resources, tenant = server, {}, {"team": team}
+        self.team = team
         self.callers = {
             "member": logged_in(USER, f"{team}-editors"),
             "issuer": server.issuer_token(USER, team=team),
@@ -74,8 +75,11 @@ class Client:
             "backups": server.service_token("viewer", tenant=tenant, kinds=["Backup"])}
 
     def send(self, request):
-        status, headers, text = self.server.send(request.method, request.path, request.body,
-                                                 self.callers[request.caller] | request.headers)
+        sent = self.callers[request.caller] | request.headers
+        # A person's key is hers in all her teams, because her grants can change before a retry.
+        if request.caller == "member" and "Idempotency-Key" in sent:
+            sent["Idempotency-Key"] += self.team
+        status, headers, text = self.server.send(request.method, request.path, request.body, sent)
         assert status < 500 and status != 401, f"{request}: {text}"
         body = json.loads(text or "{}")
         if "generation" in body and "dryRun" not in request.path:

@@ -80,8 +80,8 @@ def served_routes(program: pathlib.Path) -> list[Route]:
         for flag, text in files.items():
             pathlib.Path(folder, flag).write_text(text)
         store = f"--data-dir={folder}/data"
-        subprocess.run([program.absolute(), "migrate", "--new-store", store], env={},
-                       stdout=subprocess.DEVNULL, check=True)
+        subprocess.run([program.absolute(), "migrate", "--new-store", store],
+                       env=dict[str, str](), stdout=subprocess.DEVNULL, check=True)
         flags = [f"--{flag}={folder}/{flag}" for flag in files]
         with openapi.serving(program, store, *flags) as url:
             return list(json.loads(openapi.fetch(urllib.request.Request(
