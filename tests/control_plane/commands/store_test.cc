@@ -134,6 +134,7 @@ TEST_P(SavedStateTest, ABackupFromBeforeTheIdBelongsToItsStore) {
   const std::string restore = "restore-backup ../old.db" + named_;
   EXPECT_THAT(Halo(restore), Prints({"1 error: ", "give --accept-store none"}));
   ASSERT_THAT(Halo(restore + " --accept-store none"), StartsWith("0 "));
+  ASSERT_THAT(Halo("recover confirm --reason old --yes" + named_), StartsWith("0 confirmed"));
   flags.erase("recover-from");
   StartAndAwaitReadiness();
   Enroll(kAlice);

@@ -45,7 +45,7 @@ TEST_P(SinkConfigTest, GV24ABadSinkEndsTheStartWithoutShowingUrlOrSecret) {
     AddSink("siem", sink);
     const std::string said = Shell("'" + support::Program("halo-server") +
                                    "' serve --listen=127.0.0.1:0 --audit-config=audit.json $STORE");
-    EXPECT_THAT(said, testing::StartsWith("1 error: --audit-config"));
+    EXPECT_THAT(said, testing::StartsWith("2 error: --audit-config"));
     EXPECT_THAT(said, HasSubstr(says));
     EXPECT_THAT(said, Not(HasSubstr("hunter2")));
   }

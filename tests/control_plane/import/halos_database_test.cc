@@ -138,7 +138,7 @@ TEST_P(HalosDatabaseToFilesTest, HaloDoesNotMoveIntoTheSameDatabase) {
   for (const std::string& outcome :
        {Outcome(
             {{program, "import", "--from-halos-url-file", PathOf("same"), same, "--auto-migrate"}}),
-        Outcome({{program, "migrate", same}}),
+        Outcome({{program, "migrate", "--new-store", same}}),
         Outcome({{program, "serve", "--listen=127.0.0.1:0", same, "--auto-migrate"}})}) {
     EXPECT_THAT(outcome, AllOf(StartsWith("1 "), HasSubstr("has the tables of Halos' own server")));
   }

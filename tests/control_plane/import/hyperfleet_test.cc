@@ -47,7 +47,7 @@ class HyperFleet : public Importing {
  protected:
   void SetUp() override {
     Importing::SetUp();
-    flags.clear();
+    flags = {{"server-tenant-enabled", "false"}};  // Some of the rows have a tenant.
     portal.clear();
     source = NewDatabase();
   }
@@ -317,9 +317,10 @@ TEST_P(HyperFleetInPlaceTest, AServerDoesNotStartEmptyInItsPlace) {
     ASSERT_THAT([this] { Start(); },
                 testing::ThrowsMessage<std::runtime_error>(HasSubstr("other sessions")));
   }
-  const auto other = Must(support::Process::Start(
-      {{support::Program("halo-server"), "serve", "--listen=127.0.0.1:0",
-        "--hyperfleet-tables=import", store->flags()[0], store->flags()[1]}}));
+  const auto other = Must(
+      support::Process::Start({{support::Program("halo-server"), "serve", "--listen=127.0.0.1:0",
+                                "--server-tenant-enabled=false", "--hyperfleet-tables=import",
+                                store->flags()[0], store->flags()[1]}}));
   Start();
   Must(other->WaitForLine("listening on ", engine::Deadline::Infinite()));
   ExpectAnswersOf(source);

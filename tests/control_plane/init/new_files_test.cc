@@ -15,7 +15,7 @@ TEST_P(NewFilesTest, InitOverwritesNothing) {
   EXPECT_THAT(Sh("rm acme/kill.pem; ln -s ../elsewhere acme/session-key; halo init acme"),
               HasSubstr("session-key exists already"));
   EXPECT_THAT(Sh("halo init ."), HasSubstr("policy exists already"));
-  Write("third/database-url", "postgresql:///halo");
+  Write("third/database-url", Must(support::SharedCluster().CreateDatabase("third")));
   EXPECT_THAT(Sh("halo init third --database-url-file third/database-url"), StartsWith("0 "));
   EXPECT_THAT(Sh("halo init third"), HasSubstr("halo.yaml exists already"));
 }

@@ -135,7 +135,8 @@ TEST_P(TeamLoadTest, ABodyWithTooManyValuesIsNotParsed) {
     EXPECT_EQ(refused.status, 413);
     EXPECT_THAT(refused.body, HasSubstr("more than 1048576 values"));
   }
-  EXPECT_EQ(a().Post(kNotes, Note("text", 100, R"(,"other":"\")" + many + '"'), pay).status, 201);
+  EXPECT_EQ(a().Post(kNotes, Note("text", 100, R"(,"created_by":"\")" + many + '"'), pay).status,
+            201);
   const std::string dense =
       R"({"kind":"Note","name":"dense","spec":{"a":[)" + zeros(400'000) + "]}}";
   EXPECT_EQ(a().Post(kNotes, dense, pay).status, 201);
