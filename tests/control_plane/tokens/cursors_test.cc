@@ -71,7 +71,7 @@ class RouteCursorTest : public TokenPlane {
   }
 
   // Returns a request that passes all checks before the store.
-  support::HttpRequest RequestFor(const std::string& route) {
+  support::HttpRequest RequestFor(const std::string& route, const std::string& query) {
     const std::string method = route.substr(0, route.find(' '));
     std::string path = route.substr(method.size() + 1);
     const auto has = [&route](const char* part) { return route.find(part) != std::string::npos; };
@@ -82,7 +82,7 @@ class RouteCursorTest : public TokenPlane {
     RE2::GlobalReplace(&path, "{tx}", "1");
     if (method == "GET") {
       // The answer to HEAD ends even if the route is a stream.
-      return {"HEAD", path + "?user=a&subject=a&q=a", "", CredentialFor(path)};
+      return {"HEAD", path + query, "", CredentialFor(path)};
     }
     HttpHeaders headers = CredentialFor(path);
     // With a key, a proposal goes to the store even though the server has no repository.
@@ -148,7 +148,14 @@ TEST_P(RouteCursorTest, EveryRouteThatUsesTheStoreGivesACursor) {
   // It ends the session that the others use.
   std::ranges::stable_partition(routes, [](const auto& one) { return !one.ends_with("/logout"); });
   for (const std::string& route : routes) {
-    const auto answer = Must(support::HttpClient(a().server->url()).Call(RequestFor(route)));
+    const auto send = [&](const char* query) {
+      return Must(support::HttpClient(a().server->url()).Call(RequestFor(route, query)));
+    };
+    auto answer = send("");
+    // Some reads need one of these parameters.
+    for (const char* query : {"?user=a", "?subject=a", "?q=a"}) {
+      answer = answer.status == 400 && route.starts_with("GET") ? send(query) : answer;
+    }
     EXPECT_TRUE(!answer.Header("x-halo-cursor").empty() || kRoutesWithoutStore.contains(route))
         << route << ": " << answer.status << " " << answer.body;
   }
