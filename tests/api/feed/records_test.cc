@@ -26,8 +26,10 @@ class RecordsTest : public testing::Test {
     half_.emplace(engine_);
     dispatcher_.emplace(router_, half_->store(), workers_, operators_.admission(),
                         [](const std::function<void()>& task) { task(); });
-    dispatcher_->Add({{Method::kGet, "/api/v1/streams/{name}/records", Access::kAdmin,
-                       Read{std::bind_front(ListRecords, std::ref(half_->store().journal()))}}});
+    dispatcher_->Add(
+        {{Method::kGet, "/api/v1/streams/{name}/records", Access::kAdmin,
+          Read{std::bind_front(ListRecords, std::ref(half_->store().journal()))},
+          KnownParameters{.single = {"from", "limit", "show_secrets", "below_floor"}}}});
     dispatcher_->Add(
         {{Method::kGet, "/api/v1/transactions/{tx}", Access::kAdmin,
           Read{std::bind_front(ShowTransaction, std::ref(half_->store().journal()))}}});

@@ -21,13 +21,14 @@ TEST(UnlistedFieldsTest, TheyAreFoundInObjectsListsAndMaps) {
 }
 
 TEST(UnlistedFieldsTest, ASchemaMayListAFieldInAnyWayOrAllowAll) {
-  for (
-      const std::string more :
-      {R"("additionalProperties":true)", R"("x-kubernetes-preserve-unknown-fields":true)",
-       R"("required":["b"])", R"("allOf":[{"properties":{"b":{}}}])",
-       R"("oneOf":[{"required":["c"]},{"properties":{"b":{}}}])",
-       R"("$schema":"https://json-schema.org/draft/2020-12/schema",
-           "patternProperties":{"b":{}})"}) {
+  const std::string modern = R"("$schema":"https://json-schema.org/draft/2020-12/schema",)";
+  const std::vector<std::string> ways = {R"("additionalProperties":true)",
+                                         R"("x-kubernetes-preserve-unknown-fields":true)",
+                                         R"("required":["b"])",
+                                         R"("allOf":[{"properties":{"b":{}}}])",
+                                         R"("oneOf":[{"required":["c"]},{"properties":{"b":{}}}])",
+                                         modern + R"("patternProperties":{"b":{}})"};
+  for (const std::string& more : ways) {
     EXPECT_EQ(Unlisted(R"({"properties":{"a":{}},)" + more + "}", R"({"a":1,"b":1})"), "") << more;
   }
   EXPECT_EQ(Unlisted(R"({"type":"object"})", R"({"b":1})"), "");
