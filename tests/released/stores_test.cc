@@ -136,6 +136,10 @@ class ReleasedCredentialsTest : public ReleasedStoreTest {
     const api::JsonObject& recorded = expected_.at(original_ + "_requests").at(name).as_object();
     const auto text = [&](const char* key) { return std::string(recorded.at(key).as_string()); };
     support::HttpRequest request{text("method"), text("path"), text("body")};
+    // Earlier releases ignored this parameter of a write, which is now refused.
+    if (request.method == "PATCH") {
+      request.path = request.path.substr(0, request.path.find("?fields="));
+    }
     for (const auto& header : recorded.at("headers").as_object()) {
       request.headers.emplace_back(header.key(),
                                    WithStrongToken(std::string(api::ViewOf(header.value()))));
