@@ -12,15 +12,17 @@
 
 namespace api::recovery {
 
-absl::Status ConfirmRestore(Store& store, const std::string& location, engine::AuditDraft entry) {
-  const engine::Proposal proposal{
-      .records = {}, .audit = std::move(entry), .outlives_audit = true, .audits_alone = true};
-  const absl::Status audited = Commit(
-      store.committer(), [&](const engine::DecideContext&) { return proposal; }, StepDeadline());
+absl::Status ConfirmRestore(Store& store, const std::string& location,
+                            const engine::AuditDraft& entry) {
+  const auto propose = [&entry](const engine::DecideContext& /*context*/) {
+    return engine::Proposal{
+        .records = {}, .audit = entry, .outlives_audit = true, .audits_alone = true};
+  };
+  const absl::Status audited = Commit(store.committer(), propose, StepDeadline());
   // A damaged audit must not hold the store for good.
   if (engine::ReasonOf(audited) == engine::Reason::kAuditUnavailable) {
     engine::Log(engine::Severity::kWarning, "confirmed the restore without an audit entry",
-                {{"actor", proposal.audit->actor}});
+                {{"actor", entry.actor}});
   } else {
     RETURN_IF_ERROR(audited);
   }

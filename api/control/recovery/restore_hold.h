@@ -11,7 +11,8 @@
 namespace api::recovery {
 
 // Appends `entry`, and ends the hold of every replica at its next review. Blocks.
-absl::Status ConfirmRestore(Store& store, const std::string& location, engine::AuditDraft entry);
+absl::Status ConfirmRestore(Store& store, const std::string& location,
+                            const engine::AuditDraft& entry);
 
 // Only the recovery's thread uses it. Calls block on the store.
 class RestoreHold {
