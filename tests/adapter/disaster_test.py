@@ -67,7 +67,9 @@ class AdapterDisasterTest(unittest.TestCase):
         while True:
             page = self.site.call(f"/api/v1/streams/statuses/records?limit=1000{query}")
             for row in page["records"]:
-                if row["record"]["type"] == "adapter report":
+                # A report of a fallen generation repeats the data of an earlier run.
+                if (row["record"]["type"] == "adapter report"
+                        and "GenerationFell" not in json.dumps(row)):
                     yield int(json.loads(row["record"]["record"]["data"])["fence"])
             if "next" not in page:
                 return

@@ -204,7 +204,8 @@ class ChartPodsTest(unittest.TestCase):
                 (scripts / "hyperfleet_rows.sql").read_text())
 
         server = self.start(OWN_VALUES / "hyperfleet-pooler.yaml",
-                            {"halo": {"importHyperFleetData": True}},
+                            {"halo": {"importHyperFleetData": True},
+                             "config": {"server": {"tenant": {"enabled": False}}}},
                             prepare=leave_rows)["hyperfleet-api"]
         self.assertEqual(json.loads(server.get("http", CLUSTERS)[1])["total"], 6)
 
