@@ -121,17 +121,30 @@ TEST_F(WorkQueueTest, ANamesakeWaitsForTheCommandOfARemovedResource) {
 }
 
 TEST_F(WorkQueueTest, ATeardownThatHasWaitedForItsNamesakeKeepsItsBackoff) {
-  queue.Observe({.id = "a", .generation = 2, .is_deleting = true, .name = "www"});
-  Job first = Next();
-  first.related_ids = {"a"};
-  queue.Finish(first, JobEnd::kFailed);
   queue.Observe({.id = "b", .generation = 2, .is_deleting = true, .name = "www"});
+  Job first = Next();
+  first.related_ids = {"b"};
+  queue.Finish(first, JobEnd::kFailed);
+  queue.Observe({.id = "a", .generation = 2, .is_deleting = true, .name = "www"});
   const Job second = Next();
   queue.Finish(Next(), JobEnd::kHeld);
-  queue.Finish(second, JobEnd::kFailed);
+  Finish(second.id, JobEnd::kSucceeded);
   first = Next();
-  EXPECT_EQ(first.id, "a");
+  EXPECT_EQ(first.id, "b");
   EXPECT_TRUE(first.is_early);
+}
+
+TEST_F(WorkQueueTest, ATeardownWaitsForThatOfAnOlderNamesake) {
+  queue.Observe({.id = "a", .generation = 2, .is_deleting = true, .name = "www"});
+  queue.Finish(Next(), JobEnd::kHeld);  // Its children go first.
+  queue.Observe({.id = "b", .generation = 2, .is_deleting = true, .name = "www"});
+  const Job held = Next();
+  EXPECT_EQ(held.namesake, "a");
+  queue.Finish(held, JobEnd::kHeld);
+  queue.Remove("a");
+  const Job job = Next();
+  EXPECT_EQ(job.id, "b");
+  EXPECT_EQ(job.namesake, "");
 }
 
 TEST_F(WorkQueueTest, ANewTermConfirmsTeardownsBeforeItResyncs) {
