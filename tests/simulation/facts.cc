@@ -5,6 +5,7 @@
 #include "api/control/service_tokens/token.h"
 #include "projections/audit_cut.h"
 #include "projections/record_fields.h"
+#include "projections/scim/directory.h"
 #include "schemas/directory_generated.h"
 #include "schemas/fleet_generated.h"
 #include "schemas/killswitch_generated.h"
@@ -59,7 +60,9 @@ struct RowReader {
       Add(Kind::kUser, TextOf(user->id()), DeniedIf(!user->active()), TextOf(user->name()));
     } else if (const auto* group = record.As<schemas::DirectoryGroup>()) {
       Add(Kind::kGroup, TextOf(group->id()), State::kLive, TextOf(group->name()));
-    } else if (const auto* shard = record.As<schemas::GroupMembers>()) {
+    } else if (const auto* shard = record.As<schemas::GroupMembers>();
+               shard != nullptr && TextOf(shard->group()) != projections::kFormerNameGroup) {
+      // That group keeps the hashes of deleted names, and grants nothing.
       const std::string owner = TextOf(shard->group());
       for (const std::string& id : projections::TextsOf(*shard->users())) {
         Add(Kind::kMember, absl::StrFormat("%s/%s", owner, id), State::kLive,

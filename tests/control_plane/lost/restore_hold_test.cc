@@ -22,7 +22,8 @@ class HeldStoreTest : public LostPlane {
   void BackUpAndKill(const std::vector<std::string>& env = {}) {
     Start(env);
     cluster = Cluster("disk");
-    token_id = a().Post("/api/v1/service-tokens", R"({"name":"ci","role":"viewer"})").At("/id");
+    token_id = a().Post("/api/v1/service-tokens", R"({"name":"ci","role":"viewer"})")
+                   .At("/serviceToken/id");
     if (GetParam() == "Files") {
       BackUp();
     } else {
