@@ -1,4 +1,4 @@
-// What `halo store`, `halo recover` and `halo restore-backup` share. One thread; calls block.
+// `halo store`, `halo recover` and `halo restore-backup` share these. One thread; calls block.
 
 #pragma once
 

@@ -23,7 +23,7 @@ Problem ProblemWith(ProblemCode code, std::string detail);
 Problem FieldProblem(std::string_view field, std::string detail, std::string_view constraint);
 Problem FieldProblem(const std::vector<projections::FieldError>& errors);
 
-// What `If-Match` accepts: the versions of its tags. Empty: any version (no header, or `*`).
+// Returns the versions that `If-Match` accepts. Without the header, or with `*`, the list is empty.
 // Only the resource's part counts: reports of adapters do not fail a client's write. A tag that is
 // none of ours matches nothing.
 projections::ExpectedVersions IfMatch(const Request& request);

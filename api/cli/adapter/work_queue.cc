@@ -222,7 +222,7 @@ WorkQueue::Choice WorkQueue::Choose(engine::Duration now) {
 std::string WorkQueue::NamesakeBefore(const Entry& entry) const {
   for (const std::string& id : named_.at(entry.seen.name)) {
     const Entry& other = entries_.at(id);
-    // Of two teardowns the older goes first, because it may wait for children. Ids rise with time.
+    // A teardown waits for that of an older namesake, which may have children. Older ids are lower.
     const bool is_later = !entry.seen.is_deleting || id < entry.seen.id;
     if (is_later && other.seen.is_deleting && !other.is_torn_down) {
       return id;

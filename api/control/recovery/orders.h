@@ -27,7 +27,7 @@ absl::Status RecordLocation(engine::Engine& engine, const std::string& location)
 // replaced a held store, no state of that store may answer for it, so it `needs_admin`.
 absl::Status MarkAsRestored(engine::Engine& engine, bool needs_admin = false);
 
-// What an admin has decided with a command that works on the store itself.
+// An admin leaves an order in the store with `halo recover confirm` or `waive`.
 struct Order {
   std::string user;
   std::string reason;

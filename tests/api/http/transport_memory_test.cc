@@ -1,4 +1,4 @@
-// What clients can make the transport hold.
+// These tests check how much memory clients can make the transport hold.
 
 #include "api/http/memory_budget.h"
 #include "tests/api/http/transport_fixture.h"

@@ -93,7 +93,7 @@ TEST_P(HeldStoreTest, TakesOnlyKillsUntilAnAdminConfirmsIt) {
   EXPECT_EQ(AsOperator({"tokens", "revoke", token_id, "--reason", "again"}).exit.code, 0);
   EXPECT_EQ(a().Post("/api/v1/recovery/confirm", R"({"reason":" "})").status, 400);
 
-  // What it has saved of the restored store is no memory of the original.
+  // The replica's own snapshots of the restored store must not end the hold.
   Must(a().server->Stop());
   StartTwo();
   ASSERT_NO_FATAL_FAILURE(ExpectHold(a()));

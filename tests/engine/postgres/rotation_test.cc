@@ -1,4 +1,4 @@
-// What becomes of the open connections when the URL names another role.
+// The pool replaces its open connections when the URL names another role.
 
 #include <atomic>
 
