@@ -86,7 +86,8 @@ absl::StatusOr<std::vector<policy::Names>> PossibleGroups(const Request& request
                                                           Provisioning provisioning,
                                                           const engine::View& view) {
   std::vector<policy::Names> lists;
-  if (provisioning.is_authoritative) {
+  ASSIGN_OR_RETURN(const bool is_authoritative, provisioning.IsAuthoritative(view));
+  if (is_authoritative) {
     return lists;
   }
   policy::Names groups = ProxyGroups(request, &policy);

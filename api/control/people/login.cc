@@ -92,7 +92,6 @@ class ProviderLogin {
       : parts_(parts),
         sessions_(parts.sessions),
         limiter_(parts.shared.limiter),
-        needs_groups_(!parts.shared.provisioning.is_authoritative),
         provider_(parts.shared.portal) {}
   ~ProviderLogin() { provider_.Stop(); }
 
@@ -140,7 +139,7 @@ class ProviderLogin {
         .verifier = RandomToken(),
         .expires_seconds = engine::SystemClock().Now().micros / 1'000'000 + kLoginLifetime.count()};
     const auto url =
-        provider_.AuthorizationUrl(*call.policy.good, login, needs_groups_ && mark.empty());
+        provider_.AuthorizationUrl(*call.policy.good, login, NeedsGroups() && mark.empty());
     if (!url.ok()) {
       return LoginUnavailable(call, url.status());
     }
@@ -184,7 +183,7 @@ class ProviderLogin {
       return LoginUnavailable(call, absl::FailedPreconditionError(missing));
     }
     const auto claims = provider_.Redeem(*call.policy.good, login,
-                                         request.Query("code").value_or(""), needs_groups_);
+                                         request.Query("code").value_or(""), NeedsGroups());
     return claims.ok() ? Admit(*claims, call) : AnswerFailedExchange(call, claims.status());
   }
 
@@ -236,11 +235,11 @@ class ProviderLogin {
     if (const auto unmet = FindUnmetRequirement(claims, *user, org)) {
       return Deny(call, unmet->reason, unmet->message, claims);
     }
-    if (!GUARD("login.overage", !needs_groups_ || !WithholdsGroups(claims, org))) {
+    if (!GUARD("login.overage", !NeedsGroups() || !WithholdsGroups(claims, org))) {
       return Deny(call, "groups_overage", kGroupsWithheld, claims);
     }
     const JsonValue* groups = ClaimAt(claims, org.identity.groups_claim);
-    if (needs_groups_ && call.caller.groups.empty() &&
+    if (NeedsGroups() && call.caller.groups.empty() &&
         (groups == nullptr || *groups != JsonValue(JsonArray()))) {
       LogLoginFault(call, "a login has no groups claim",
                     absl::StrFormat("%s is missing or has no names; if the user has groups, check "
@@ -266,10 +265,15 @@ class ProviderLogin {
     return ControlError(403, message);
   }
 
+  // Otherwise the directory gives them.
+  bool NeedsGroups() const {
+    const engine::ViewPtr view = parts_.host.store.main().Last();
+    return !parts_.shared.provisioning.IsAuthoritative(*view).value_or(false);
+  }
+
   const LoginParts parts_;
   const Sessions& sessions_;
   Limiter& limiter_;
-  const bool needs_groups_;  // Otherwise the directory gives them.
   IdentityProvider provider_;
   Workers pool_{4, 256};
 };

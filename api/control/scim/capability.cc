@@ -6,6 +6,7 @@
 
 #include "api/common/text_file.h"
 #include "api/control/scim/routes.h"
+#include "api/control/scim/stored_mode.h"
 #include "api/control/shared/parts.h"
 #include "api/identity/secrets.h"
 #include "engine/base/bytes.h"
@@ -75,8 +76,8 @@ std::vector<Flag> ScimCapability::Flags() {
         "switch SCIM on: the hexadecimal SHA-256 of each accepted token, one a line"},
        std::bind_front(ReadScimHashes, std::ref(token_hashes))},
       {{"scim-authoritative", "", "halo.scim_authoritative", "",
-        "admit only provisioned users, and take their groups from the directory"},
-       SwitchTo(is_authoritative)},
+        "admit only provisioned users, and take their groups from the directory (as last set)"},
+       [this](const std::string& text) { return SwitchTo(is_authoritative.emplace())(text); }},
       {{"scim", "", "halo.scim", "", "obey the SCIM directory if the store has one (true)"},
        SwitchTo(is_on)},
   };
@@ -86,6 +87,9 @@ void ScimCapability::Install(Host& host, const SharedParts& shared) const {
   AddDirectoryListings(host, shared.provisioning);
   if (!provisioning().is_enabled) {
     return;
+  }
+  if (is_authoritative) {
+    RecordScimMode(host, *is_authoritative);
   }
   host.admission.AddGate(host.Keep<ScimGate>(token_hashes, shared.limiter));
   const std::string base = shared.portal.base_url + kScimPrefix;

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <optional>
 #include <set>
 #include <string>
 
@@ -16,11 +17,11 @@ struct ScimCapability {
   bool is_on = true;
   // Without any, this replica takes no changes from the provider.
   std::set<std::string> token_hashes;
-  bool is_authoritative = false;
+  std::optional<bool> is_authoritative;
 
   std::vector<Flag> Flags();
   Provisioning provisioning() const {
-    return {is_on && !token_hashes.empty(), is_on && is_authoritative, !is_on};
+    return {is_on && !token_hashes.empty(), is_authoritative, !is_on};
   }
   void Install(Host& host, const SharedParts& shared) const;
   // Makes the router's own refusals under /scim/v2 SCIM errors.

@@ -21,7 +21,7 @@ class DirectoryListings {
 
   absl::Status Counts() {
     json_.BeginObject().Key("enabled").Bool(mode_.is_enabled);
-    json_.Key("authoritative").Bool(mode_.is_authoritative);
+    json_.Key("authoritative").Bool(mode_.is_authoritative == true);
     json_.Key("users").Uint(directory_.Users({.limit = 0}).total);
     json_.Key("activeUsers").Uint(directory_.CountActiveUsers());
     json_.Key("groups").Uint(directory_.Groups({.limit = 0}).total);
@@ -176,8 +176,10 @@ ReadAnswer ReadDirectoryListing(Provisioning mode, DirectoryListings::Show show,
       return StoreFailure(*call.request, directory.status());
     }
     std::string body;
-    DirectoryListings listings(*call.request, mode, *view.ptr()->Find(schemas::kDirectoryStream),
-                               **directory, body);
+    Provisioning in_force = mode;
+    in_force.is_authoritative = mode.IsAuthoritative(*view.ptr()).value_or(false);
+    DirectoryListings listings(*call.request, in_force,
+                               *view.ptr()->Find(schemas::kDirectoryStream), **directory, body);
     const absl::Status status = (listings.*show)();
     return status.ok()
                ? JsonResponse(200, std::move(body))

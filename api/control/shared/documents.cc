@@ -62,6 +62,16 @@ Response CommitUnderLease(Store& store, const std::string& lease, const Call& ca
   return result->value_or(StateUnavailable());
 }
 
+absl::Status WriteUnderLease(Store& store, const std::string& lease,
+                             engine::FencedWriter::Body body, engine::Deadline deadline) {
+  engine::Leases& leases = store.engine().leases();
+  ASSIGN_OR_RETURN(const engine::Fence fence, AwaitDocumentLease(leases, lease, deadline));
+  const engine::FencedOutcome outcome =
+      engine::FencedWriter(store.committer(), fence).Write(std::move(body), deadline);
+  leases.Release(fence, engine::Deadline::After(std::chrono::seconds(1))).IgnoreError();
+  return outcome.status;
+}
+
 absl::StatusOr<engine::Proposal> ProposeDocumentBody(const engine::DocumentId& id,
                                                      const std::string& body,
                                                      const engine::DecideContext& context,

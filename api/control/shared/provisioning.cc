@@ -6,6 +6,7 @@
 #include "api/control/shared/erasures.h"
 #include "api/identity/user_id.h"
 #include "engine/base/guard.h"
+#include "projections/documents.h"
 #include "projections/scim/directory.h"
 
 namespace api {
@@ -65,6 +66,22 @@ void CorrectGroupsOf(const schemas::DirectoryUser& user, const projections::Dire
 
 }  // namespace
 
+engine::DocumentId AuthoritativeDocumentId() {
+  return {"scim-mode", "authoritative"};
+}
+
+absl::StatusOr<bool> IsStoredAsAuthoritative(const engine::View& view) {
+  ASSIGN_OR_RETURN(const auto* documents, engine::ImageIn<projections::Documents>(view));
+  return documents->Find(AuthoritativeDocumentId()) != nullptr;
+}
+
+absl::StatusOr<bool> Provisioning::IsAuthoritative(const engine::View& view) const {
+  if (!HasDirectory(view)) {
+    return false;
+  }
+  return is_authoritative ? *is_authoritative : IsStoredAsAuthoritative(view);
+}
+
 bool Provisioning::HasDirectory(const engine::View& view) const {
   if (is_ignored || is_enabled) {
     return !is_ignored;
@@ -77,7 +94,8 @@ bool Provisioning::HasDirectory(const engine::View& view) const {
 
 absl::Status Provisioning::CorrectGroups(const engine::View& view, std::string_view user,
                                          std::vector<std::string>& groups) const {
-  if (is_authoritative) {
+  ASSIGN_OR_RETURN(const bool decides, IsAuthoritative(view));
+  if (decides) {
     groups.clear();
     return Admits(view, user, &groups).status();
   }
@@ -85,7 +103,7 @@ absl::Status Provisioning::CorrectGroups(const engine::View& view, std::string_v
     ASSIGN_OR_RETURN(const auto* directory, engine::ImageIn<projections::Directory>(view));
     if (const auto* known =
             directory->FindUser(CanonicalUser(user), projections::DirectoryField::kCanonicalName)) {
-      CorrectGroupsOf(*known, *directory, is_authoritative, groups);
+      CorrectGroupsOf(*known, *directory, decides, groups);
     }
   }
   return absl::OkStatus();
@@ -101,16 +119,17 @@ absl::StatusOr<bool> Provisioning::Admits(const engine::View& view, std::string_
     return true;
   }
   ASSIGN_OR_RETURN(const auto* directory, engine::ImageIn<projections::Directory>(view));
+  ASSIGN_OR_RETURN(const bool decides, IsAuthoritative(view));
   const std::string name = CanonicalUser(user);
   const auto* known = directory->FindUser(name, projections::DirectoryField::kCanonicalName);
   if (known == nullptr) {
     const auto* renamed = directory->FormerHolderOf(name);
-    return GUARD("directory.unknown", !is_authoritative) &&
+    return GUARD("directory.unknown", !decides) &&
            (renamed != nullptr ? GUARD("directory.former-name", renamed->active())
                                : GUARD("directory.deleted", !directory->WasUserDeleted(name)));
   }
   if (groups != nullptr) {
-    CorrectGroupsOf(*known, *directory, is_authoritative, *groups);
+    CorrectGroupsOf(*known, *directory, decides, *groups);
   }
   return GUARD("directory.inactive", known->active());
 }

@@ -134,7 +134,9 @@ Response DelegateFrom(const TokenService& service, const Call& call, const Excha
   const absl::Status refreshed = service.RefreshGroups(call, parent);
   // An authoritative directory gives a person all groups again at each step of a chain.
   const bool may_narrow =
-      session != nullptr || (service.provisioning.is_authoritative && !parent.has_workload_root);
+      session != nullptr ||
+      (!parent.has_workload_root &&
+       service.provisioning.IsAuthoritative(*service.store.main().Last()).value_or(false));
   return refreshed.ok() ? Delegation(call, form, parent, session, may_narrow).Run(service)
                         : OAuthFailure(*call.request, refreshed);
 }

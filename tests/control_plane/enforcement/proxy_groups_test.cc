@@ -146,6 +146,24 @@ TEST_P(ProxyGroupsTest, AReplicaWithoutTheFlagObeysAStoredDirectory) {
   EXPECT_EQ(Check(ProxyLogin(kAlice)), kInDefaultRing);
 }
 
+TEST_P(ProxyGroupsTest, ADirectoryStaysAuthoritativeUntilThatIsTurnedOff) {
+  const auto start_with = [this](const std::string& value) {
+    const auto documents = [this] { return a().Get("/api/v1/streams/documents/records").body; };
+    const std::string before = documents();
+    Start({"HALO_SCIM_AUTHORITATIVE=" + value});
+    ASSERT_TRUE(Eventually([&] { return documents() != before; }));
+  };
+  Start();
+  ProvisionUser(a(), kAlice);
+  start_with("true");
+  Start();
+  EXPECT_EQ(Check(ProxyLogin(kCarol)), "403 inactive");
+  EXPECT_EQ(a().Get("/api/v1/directory").At("/authoritative"), "true");
+  start_with("false");
+  Start();
+  EXPECT_EQ(Check(ProxyLogin(kCarol)), "200 carol@example.com canary");
+}
+
 TEST_P(ProxyGroupsTest, ADeletedUserStaysRefusedUntilSheIsProvisionedAgain) {
   Start();
   const std::string user = "Users/" + ProvisionUser(a(), kCarol);
