@@ -127,11 +127,9 @@ absl::StatusOr<std::string> ResolveServiceToken(const ServiceTokenFlags& flags) 
   const absl::StatusOr<JsonValue> list = CallServiceTokens(flags.server, "tokens");
   // A server that holds a restored store lists no tokens, but it takes revocations.
   if (IsRefusalWith(list.status(), 503)) {
-    const bool is_id =
-        wanted.size() == 16 && wanted.find_first_not_of("0123456789abcdef") == wanted.npos;
-    return is_id ? absl::StatusOr<std::string>(wanted)
-                 : absl::UnavailableError(engine::MessageOf(list.status()) +
-                                          "; give the token's whole id");
+    return IsServiceTokenId(wanted) ? absl::StatusOr<std::string>(wanted)
+                                    : absl::UnavailableError(engine::MessageOf(list.status()) +
+                                                             "; give the token's whole id");
   }
   RETURN_IF_ERROR(list.status());
   const std::vector<const JsonValue*> found = ServiceTokensCalled(ListAt(*list, "tokens"), wanted);

@@ -24,7 +24,7 @@ void Connection::CountMemory() {
   if (!is_closed_ && !is_settled_) {
     buffers = in_.capacity() + (parser_ ? parser_->bytes() : 0);
   }
-  // What the kernel takes at once never adds up.
+  // An answer counts only while it waits for the client to read it.
   if (is_writing_ && !is_closed_) {
     unsent = out_.size() - out_sent_ + tail_.size() - tail_sent_ + answer;
     buffers += out_.capacity() + tail_.size() + answer;

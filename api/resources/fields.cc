@@ -7,6 +7,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/dispatch/parameters.h"
+#include "projections/resources/document.h"
 #include "projections/search/json_scan.h"
 
 namespace api {
@@ -14,25 +15,6 @@ namespace {
 
 using projections::search::JsonMembers;
 
-constexpr std::array<std::string_view, 19> kMembers = {"id",
-                                                       "kind",
-                                                       "name",
-                                                       "href",
-                                                       "spec",
-                                                       "labels",
-                                                       "tenancy",
-                                                       "generation",
-                                                       "references",
-                                                       "owner_references",
-                                                       "created_time",
-                                                       "created_by",
-                                                       "updated_time",
-                                                       "updated_by",
-                                                       "deleted_time",
-                                                       "deleted_by",
-                                                       "delete_after",
-                                                       "delete_requested_by",
-                                                       "delete_refusal"};
 constexpr std::array<std::string_view, 3> kAllConditions = {"status.conditions", "status.*",
                                                             "status.conditions.*"};
 constexpr std::string_view kCondition = "status.conditions.";
@@ -96,7 +78,7 @@ std::variant<Problem, FieldSelection> FieldSelection::Parse(const Request& reque
                IsOneOf(name.substr(kOwnerPrefix.size()), kOwnerMembers)) {
       AddOnce("owner_references", selection.members_);
       AddOnce(name.substr(kOwnerPrefix.size()), selection.owner_);
-    } else if (IsOneOf(name, kMembers)) {
+    } else if (name != "status" && IsOneOf(name, projections::kResourceMembers)) {
       AddOnce(name, selection.members_);
     } else if (IsOneOf(name, kAllConditions)) {
       has_all_conditions = true;
@@ -162,8 +144,9 @@ void FieldSelection::AppendStatus(std::string_view status, std::string& out) con
 }
 
 std::vector<std::string_view> FieldNames() {
-  std::vector<std::string_view> names(kMembers.begin(), kMembers.end());
-  names.push_back(kAllConditions.front());
+  using projections::kResourceMembers;
+  std::vector<std::string_view> names(kResourceMembers.begin(), kResourceMembers.end());
+  std::ranges::replace(names, std::string_view("status"), kAllConditions.front());
   return names;
 }
 
