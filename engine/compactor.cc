@@ -214,6 +214,11 @@ absl::StatusOr<bool> Compactor::Step(StreamTail& tail, const Reach& reach,
                                        options_.rows_a_step + (compacted ? 1 : 0),
                                        Deadline::After(reach.patience)));
   if (compacted && (rows.empty() || rows.front().position != tail.floor.position)) {
+    ASSIGN_OR_RETURN(const auto tails, journal_.Tails(Deadline::After(reach.patience)));
+    const auto now = std::ranges::find(tails, tail.stream, &StreamTail::stream);
+    if (now != tails.end() && now->floor.position > tail.floor.position) {
+      return absl::AbortedError("another compaction has raised the floor");
+    }
     return absl::DataLossError(
         absl::StrFormat("stream %d position %d: the row at the floor is gone", Raw(tail.stream),
                         Raw(tail.floor.position)));

@@ -163,6 +163,22 @@ TEST_F(CompactorTest, AnotherCompactorIsNoFailure) {
   EXPECT_EQ(Tail().floor.position, Position{7});
 }
 
+TEST_F(CompactorTest, AFloorThatRisesBetweenTwoStepsIsNoDamage) {
+  for (int i = 0; i < 40; ++i) {
+    Put("key", std::to_string(i));
+  }
+  int asked = 0;
+  const auto go_on = [&] {
+    Compactor other(store_->journal(), {.retentions = {}, .rows_a_step = 5});
+    return ++asked != 3 || other.RaiseTo(kThings, Position{25}, kPatience).ok();
+  };
+  Compactor compactor(journal_,
+                      {.retentions = {{kThings, std::chrono::nanoseconds(1)}}, .rows_a_step = 10});
+  ASSERT_OK_AND_ASSIGN(const auto report, compactor.Run(go_on, kPatience));
+  EXPECT_THAT(report.damaged, IsEmpty());
+  EXPECT_EQ(Tail().floor.position, Position{25});
+}
+
 TEST_F(CompactorTest, RaiseToGoesThereAndNoFurther) {
   PutMany(40);
   Compactor compactor(journal_, {.retentions = {}, .rows_a_step = 10});

@@ -120,7 +120,6 @@ TEST_F(BacklogTest, NoSubscriberGetsAPurgedRecordThatWasReadDuringThePurge) {
 }
 
 TEST_F(BacklogTest, AProcessThatStartsDuringAPurgeKeepsNoPurgedRecord) {
-  support::ExpectErrorLogs();  // A compaction in the background may meet the rising floor.
   ASSERT_OK(Commit(*store, Changes(1500, kLimits.Put("a", "1"))));
   AppendPurgePadding();
   ASSERT_OK(Commit(*store, Changes(1500, kLimits.Put("b", "1"))));
