@@ -2,9 +2,10 @@
 
 #pragma once
 
+#include "projections/statuses/not_yet.h"
+
 namespace api {
 
-// A report whose conditions are False for this reason waits for something, and is no failure.
-inline constexpr char kNotYetReason[] = "NotYet";
+using projections::kNotYetReason;
 
 }  // namespace api

@@ -13,6 +13,7 @@
 #include "projections/resources/finalize.h"
 #include "projections/statuses/document.h"
 #include "projections/statuses/keys.h"
+#include "projections/statuses/not_yet.h"
 #include "projections/statuses/renewal.h"
 
 namespace projections {
@@ -113,8 +114,10 @@ ReportState NewState(const ReportRequest& request, Timestamp observed, const Sto
     state.created_time = before.created_time;
   }
   for (ReportedConditionState& condition : state.conditions) {
+    // A wait and a failure are both False, but the failure does not begin with the wait.
     const auto same = std::ranges::find_if(before.conditions, [&](const auto& old) {
-      return old.type == condition.type && old.status == condition.status;
+      return old.type == condition.type && old.status == condition.status &&
+             (old.reason == kNotYetReason) == (condition.reason == kNotYetReason);
     });
     condition.last_transition_time =
         same == before.conditions.end() ? observed : same->last_transition_time;
