@@ -118,8 +118,8 @@ Described DescribeOne(const ResourceOperation& operation, const KindSchemas& sch
     case ResourceAction::kListRemoved:
       return {.verb = "listRemoved",
               .summary = "List the removed resources that compaction has not reached",
-              .parameters = {"Kind", "RemovedName", "RemovedOwner", "HistoryLimit", "Freshness",
-                             "AtLeast"},
+              .parameters = {"Kind", "RemovedName", "RemovedOwner", "HistoryLimit", "HistoryCursor",
+                             "Freshness", "AtLeast"},
               .body = {},
               .responses = {{"200", Success("The newest removals.", "RemovedResources", false)}},
               .refused = {400, 410, 503}};

@@ -187,7 +187,8 @@ JsonObject RemovedSchema() {
   return ObjectOf(
       "Removals, newest first. `resource` is the last state of each.",
       {{"items", ListOf(Ref("schemas", "ResourceChange"))},
-       {"complete", JsonObject{{"type", "boolean"}, {"description", "No older one matches."}}}},
+       {"complete", JsonObject{{"type", "boolean"}, {"description", "No older one matches."}}},
+       {"next", Text("The `cursor` of the next page; absent: there is none.")}},
       {"items", "complete"});
 }
 

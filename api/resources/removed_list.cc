@@ -1,9 +1,11 @@
 // GET /resources/removed: the removed resources that the journal still has, newest removal first.
 
 #include <algorithm>
-#include <charconv>
+#include <cstdint>
+#include <string>
 #include <utility>
 
+#include "api/common/amounts.h"
 #include "api/resources/change_text.h"
 #include "api/resources/changes.h"
 #include "api/resources/problems.h"
@@ -19,7 +21,7 @@ namespace {
 
 // The tombstones of one round. Only the states that match are kept.
 constexpr std::size_t kRemovalsAtOnce = 256;
-constexpr std::size_t kMaxRemovedListed = 100;
+constexpr std::int64_t kMaxRemovedListed = 100;
 constexpr std::size_t kMaxRemovedPageBytes = std::size_t{4} << 20;
 
 class RemovedList {
@@ -27,10 +29,12 @@ class RemovedList {
   RemovedList(const ResourceApi& api, const Call& call, std::size_t limit)
       : api_(api), call_(call), limit_(limit) {}
 
-  absl::StatusOr<Response> Show(const engine::View& view) {
+  // Lists the removals below the position `before`.
+  absl::StatusOr<Response> Show(const engine::View& view, engine::Position before) {
     ASSIGN_OR_RETURN(const auto* image, engine::ImageIn<projections::ResourcesImage>(view));
     ASSIGN_OR_RETURN(std::vector<engine::Position> left,
                      api_.removed->All(journal(), ResourcesHead(view), deadline()));
+    left.erase(std::ranges::lower_bound(left, before), left.end());
     while (!left.empty() && found_.size() <= limit_) {
       const auto first = left.end() - static_cast<int>(std::min(left.size(), kRemovalsAtOnce));
       RETURN_IF_ERROR(Examine({first, left.end()}, *image));
@@ -44,8 +48,13 @@ class RemovedList {
          item != found_.end() && shown < limit_ && response.body.size() < kMaxRemovedPageBytes;
          ++item, ++shown) {
       json.Raw(item->second);
+      before = item->first;
     }
-    json.EndArray().Key("complete").Bool(shown == found_.size()).EndObject();
+    json.EndArray().Key("complete").Bool(shown == found_.size());
+    if (shown < found_.size()) {
+      json.Key("next").String(std::to_string(engine::Raw(before)));
+    }
+    json.EndObject();
     return response;
   }
 
@@ -114,20 +123,26 @@ class RemovedList {
 
 ReadAnswer ShowRemoved(const ResourceApi& api, RouteScope /*scope*/, const Call& call,
                        const LatestView& view) {
-  const std::string_view typed = QueryValue(*call.request, "limit").value_or("20");
-  std::size_t limit = 0;
-  const char* const end = typed.data() + typed.size();
-  if (std::from_chars(typed.data(), end, limit).ptr != end || limit < 1 ||
-      limit > kMaxRemovedListed) {
+  const auto limit =
+      ParseInteger(QueryValue(*call.request, "limit").value_or("20"), 1, kMaxRemovedListed);
+  if (!limit.ok()) {
     return ProblemResponse(*call.request,
                            FieldProblem("limit", "limit must be a number from 1 to 100", "format"));
+  }
+  const auto cursor = QueryValue(*call.request, "cursor");
+  const absl::StatusOr<std::int64_t> before =
+      cursor ? ParseInteger(*cursor, 1, INT64_MAX) : INT64_MAX;
+  if (!before.ok()) {
+    return ProblemResponse(*call.request,
+                           FieldProblem("cursor", "cursor must be the `next` of a page", "format"));
   }
   if (QueryValue(*call.request, "as_of")) {
     return ProblemResponse(*call.request,
                            FieldProblem("as_of", "as_of is not supported for this list", "enum"));
   }
-  return [api, call, limit, view = view.ptr()](const auto& /*gone*/) {
-    absl::StatusOr<Response> response = RemovedList(api, call, limit).Show(*view);
+  return [api, call, limit = *limit, before = static_cast<engine::Position>(*before),
+          view = view.ptr()](const auto& /*gone*/) {
+    absl::StatusOr<Response> response = RemovedList(api, call, limit).Show(*view, before);
     return response.ok() ? *std::move(response) : StoreFailure(*call.request, response.status());
   };
 }

@@ -125,7 +125,7 @@ Route RouteOf(const ResourceApi& api, const ResourceOperation& operation) {
     case ResourceAction::kRestore:
       return mutate(Access::kEdit, PrepareRestore, /*reads_history=*/true);
     case ResourceAction::kListRemoved:
-      return read(ShowRemoved, {.single = {"kind", "name", "owner_id", "limit"}});
+      return read(ShowRemoved, {.single = {"kind", "name", "owner_id", "limit", "cursor"}});
   }
   std::abort();
 }
