@@ -76,7 +76,8 @@ absl::Status WriteAdapterBacklogs(engine::Duration stuck_threshold, const Consol
                                   JsonWriter& json) {
   const KindsPtr kinds = call.host.kinds.Newest();
   ASSIGN_OR_RETURN(const auto tokens, ServiceTokensIn(call.view));
-  ASSIGN_OR_RETURN(const auto waiting, WaitingResources(call, kinds));
+  ASSIGN_OR_RETURN(const ResourceEntries resources, SearchedResources(call));
+  ASSIGN_OR_RETURN(const auto waiting, WaitingResources(call, kinds, resources));
   using KindAndAdapter = std::pair<std::string_view, std::string_view>;
   std::map<KindAndAdapter, std::vector<const WaitingResource*>> stuck;
   for (const WaitingResource& item : waiting) {

@@ -5,6 +5,7 @@
 #include "api/control/console/handlers.h"
 #include "api/control/console/waiting.h"
 #include "projections/resources/document.h"
+#include "projections/resources/order.h"
 #include "projections/statuses/aggregate.h"
 
 namespace api {
@@ -24,9 +25,20 @@ void WriteWaitingResource(const WaitingResource& item, const projections::Regist
     if (wait.is_not_yet) {
       json.Key("notYet").Bool(true);
     }
+    if (wait.has_failed()) {
+      // The adapter may already have been unhealthy while the resource was still reconciled.
+      json.Key("failedAt").String(engine::FormatTimestamp(std::max(wait.failed_at, item.since)));
+    }
     json.EndObject();
   }
   json.EndArray().EndObject();
+}
+
+std::int64_t SortNumberOf(const WaitingResource& item, std::string_view sort) {
+  if (sort == "since") {
+    return item.since.micros;
+  }
+  return projections::ValueOf(*item.resource, *projections::FindColumn(sort)).number;
 }
 
 // A file may give a stock kind's name to a kind of its own, which then has other adapters.
@@ -51,14 +63,18 @@ void WriteReferenceTypes(const projections::EntityDescriptor& kind, JsonWriter& 
 absl::Status WriteKindSummaries(const ConsoleCall& call, JsonWriter& json) {
   const KindsPtr kinds = call.admitted.kinds ? call.admitted.kinds : call.host.kinds.Newest();
   const auto* stored = engine::ImageIn<projections::StoredKinds>(call.view).value_or(nullptr);
-  ASSIGN_OR_RETURN(const auto* resources, engine::ImageIn<projections::ResourcesImage>(call.view));
-  ASSIGN_OR_RETURN(const auto waiting, WaitingResources(call, kinds));
+  ASSIGN_OR_RETURN(const ResourceEntries resources, SearchedResources(call));
+  ASSIGN_OR_RETURN(const auto waiting, WaitingResources(call, kinds, resources));
   struct Tally {
+    int total = 0;
     int pending = 0;
     int failed = 0;
     std::map<std::string_view, int> waits, failures;
   };
   std::map<std::string_view, Tally> tallies;
+  for (const projections::ResourceEntry* resource : resources) {
+    ++tallies[resource->kind()].total;
+  }
   for (const WaitingResource& item : waiting) {
     Tally& tally = tallies[item.resource->kind()];
     ++tally.pending;
@@ -71,12 +87,10 @@ absl::Status WriteKindSummaries(const ConsoleCall& call, JsonWriter& json) {
   const projections::Registry stock = projections::Registry::Stock();
   json.Key("kinds").BeginArray();
   for (const projections::EntityDescriptor& kind : kinds->registry.entities()) {
-    const projections::TenantScope& tenant = call.admitted.caller.tenant;
-    if (!tenant.SeesKind(kind.kind)) {
+    if (!call.admitted.caller.tenant.SeesKind(kind.kind)) {
       continue;
     }
     Tally& tally = tallies[kind.kind];
-    const std::size_t total = resources->Count({.kind = kind.kind, .tenant = tenant});
     json.BeginObject().Key("kind").String(kind.kind).Key("plural").String(kind.plural);
     WriteIfSet("parent", kind.parent_kind, json);
     WriteReferenceTypes(kind, json.Key("references"));
@@ -84,7 +98,7 @@ absl::Status WriteKindSummaries(const ConsoleCall& call, JsonWriter& json) {
     json.Key("source").String(is_stored ? "journal" : "file");
     json.Key("stock").Bool(!is_stored && IsLikeStockKind(kind, stock));
     json.Key("path").String(std::string(projections::kResourcesBase) + kind.plural);
-    json.Key("total").Uint(total).Key("reconciled").Uint(total - tally.pending);
+    json.Key("total").Int(tally.total).Key("reconciled").Int(tally.total - tally.pending);
     json.Key("pending").Int(tally.pending).Key("failed").Int(tally.failed);
     json.Key("adapters").BeginArray();
     for (const std::string& adapter : kind.required_adapters) {
@@ -105,7 +119,7 @@ absl::Status WriteKindSummaries(const ConsoleCall& call, JsonWriter& json) {
 
 absl::Status WritePendingResources(const ConsoleCall& call, JsonWriter& json) {
   const KindsPtr& kinds = call.admitted.kinds;
-  Listing listing(call.request, {"name", "since"});
+  Listing listing(call.request, {"name", "since", "generation", "updated_time"});
   const auto kind = listing.Filter("kind");
   const auto adapter = listing.Filter("adapter");
   const auto failed = listing.Flag("failed");
@@ -113,15 +127,15 @@ absl::Status WritePendingResources(const ConsoleCall& call, JsonWriter& json) {
   if (kind && kinds->registry.FindKind(*kind) == nullptr) {
     return absl::InvalidArgumentError("kind must be one that /api/v1/kinds lists");
   }
-  ASSIGN_OR_RETURN(const auto waiting, WaitingResources(call, kinds));
+  ASSIGN_OR_RETURN(const ResourceEntries resources, SearchedResources(call, kind.value_or("")));
+  ASSIGN_OR_RETURN(const auto waiting, WaitingResources(call, kinds, resources));
   for (std::size_t i = 0; i < waiting.size(); ++i) {
     const WaitingResource& item = waiting[i];
     const projections::ResourceEntry& resource = *item.resource;
-    if ((!kind || *kind == resource.kind()) && (!failed || *failed == item.has_failed()) &&
+    if ((!failed || *failed == item.has_failed()) &&
         (!adapter || std::ranges::count(item.waits, *adapter, &AdapterWait::adapter) > 0) &&
         listing.Matches({resource.name(), resource.id()})) {
-      listing.Add(
-          {listing.sort() == "since" ? item.since.micros : 0, resource.name(), resource.id(), i});
+      listing.Add({SortNumberOf(item, listing.sort()), resource.name(), resource.id(), i});
     }
   }
   json.Key("items").BeginArray();

@@ -29,8 +29,12 @@ class BestMatches {
     best_.emplace(!lower.starts_with(query_), lower, name, id, detail);
     if (best_.size() > 5) {
       best_.erase(std::prev(best_.end()));
+      is_complete_ = false;
     }
   }
+
+  // Whether no match of any type was left out.
+  bool is_complete() const { return is_complete_; }
 
   // Writes the matches and starts over.
   void WriteAs(const char* type, JsonWriter& json,
@@ -52,6 +56,7 @@ class BestMatches {
   Listing& words_;
   const std::string query_;
   std::set<std::tuple<bool, std::string, std::string_view, std::string_view, std::string>> best_;
+  bool is_complete_ = true;
 };
 
 void SearchFleet(const FleetView& fleet, BestMatches& best, JsonWriter& json) {
@@ -95,6 +100,7 @@ absl::Status WriteSearchResults(const ConsoleCall& call, JsonWriter& json) {
   Listing words(call.request, {"name"});
   RETURN_IF_ERROR(words.status());
   ASSIGN_OR_RETURN(const auto* resources, engine::ImageIn<projections::ResourcesImage>(call.view));
+  bool is_complete = true;
   json.Key("results").BeginArray();
   if (const auto query = words.Filter("q")) {
     BestMatches best(words, *query);
@@ -107,8 +113,9 @@ absl::Status WriteSearchResults(const ConsoleCall& call, JsonWriter& json) {
       best.Offer(resource->id(), resource->name(), resource->kind());
     }
     best.WriteAs("resource", json, resources);
+    is_complete = best.is_complete();
   }
-  json.EndArray();
+  json.EndArray().Key("complete").Bool(is_complete);
   return absl::OkStatus();
 }
 

@@ -1,7 +1,8 @@
 #include "api/control/console/waiting.h"
 
 #include "api/common/not_yet.h"
-#include "projections/resources/candidates.h"
+#include "projections/resources/lists.h"
+#include "projections/search/parser.h"
 #include "projections/statuses/aggregate.h"
 
 namespace api {
@@ -29,6 +30,7 @@ std::optional<AdapterWait> WaitForAdapter(const projections::ResourceEntry& reso
     wait.is_not_yet = wait.is_not_yet || is_not_yet;
     if (type == projections::kHealth && !is_not_yet) {
       wait.state = "failed";
+      wait.failed_at = {condition->last_transition_time()};
     } else if (!wait.message.empty()) {
       continue;
     }
@@ -41,13 +43,39 @@ std::optional<AdapterWait> WaitForAdapter(const projections::ResourceEntry& reso
 
 }  // namespace
 
-absl::StatusOr<std::vector<WaitingResource>> WaitingResources(const ConsoleCall& call,
-                                                              const KindsPtr& kinds) {
+absl::StatusOr<ResourceEntries> SearchedResources(const ConsoleCall& call, std::string_view kind) {
   ASSIGN_OR_RETURN(const auto* resources, engine::ImageIn<projections::ResourcesImage>(call.view));
   ASSIGN_OR_RETURN(const auto* statuses, engine::ImageIn<projections::StatusesImage>(call.view));
+  const projections::TenantScope& tenant = call.admitted.caller.tenant;
+  const auto text = QueryValue(call.request, "search");
+  if (!text) {
+    // This spares a caller with several grants the sorting of a list.
+    ResourceEntries seen = ResourcesSeenBy(tenant, *resources);
+    std::erase_if(seen, [kind](const auto* one) { return !kind.empty() && one->kind() != kind; });
+    return seen;
+  }
+  ASSIGN_OR_RETURN(projections::search::Node search, projections::search::ParseSearch(*text));
+  const projections::ListPlan plan(
+      *resources, statuses, {.kind = kind, .tenant = tenant},
+      {.size = SIZE_MAX,
+       .search = std::make_shared<const projections::search::Node>(std::move(search))});
+  const auto may_go_on = [&call] {
+    return call.request.deadline().HasPassed() ? absl::DeadlineExceededError("the search timed out")
+                                               : absl::OkStatus();
+  };
+  ASSIGN_OR_RETURN(projections::ListPage page, plan.RunWhile(may_go_on));
+  if (page.ambiguous != nullptr) {
+    return absl::InvalidArgumentError(projections::search::ExplainAmbiguity(page.ambiguous->id()));
+  }
+  return std::move(page.items);
+}
+
+absl::StatusOr<std::vector<WaitingResource>> WaitingResources(const ConsoleCall& call,
+                                                              const KindsPtr& kinds,
+                                                              const ResourceEntries& resources) {
+  ASSIGN_OR_RETURN(const auto* statuses, engine::ImageIn<projections::StatusesImage>(call.view));
   std::vector<WaitingResource> waiting;
-  for (const projections::ResourceEntry* resource :
-       ResourcesSeenBy(call.admitted.caller.tenant, *resources)) {
+  for (const projections::ResourceEntry* resource : resources) {
     const projections::EntityDescriptor* kind = kinds->registry.FindKind(resource->kind());
     const projections::StatusEntry* status = statuses->Find(resource->id());
     const auto* reconciled = status ? status->FindCondition(projections::kReconciled) : nullptr;

@@ -14,6 +14,7 @@ struct AdapterWait {
   std::string_view state;
   std::string_view message = {};
   bool is_not_yet = false;  // The adapter has said that it waits for something else.
+  engine::Timestamp failed_at = {};
 
   bool has_failed() const { return state == "failed"; }
 };
@@ -27,9 +28,17 @@ struct WaitingResource {
   bool has_failed() const { return std::ranges::any_of(waits, &AdapterWait::has_failed); }
 };
 
-// The result points into the call's view and into `kinds`. A kind without required adapters never
-// waits.
+using ResourceEntries = std::vector<const projections::ResourceEntry*>;
+
+// Returns the resources that the caller sees and that match the request's parameter `search`, in no
+// order. An empty `kind` means all kinds. A faulty search gives kInvalidArgument.
+absl::StatusOr<ResourceEntries> SearchedResources(const ConsoleCall& call,
+                                                  std::string_view kind = {});
+
+// Returns those of `resources` that wait. The result points into the call's view and into `kinds`.
+// A kind without required adapters never waits.
 absl::StatusOr<std::vector<WaitingResource>> WaitingResources(const ConsoleCall& call,
-                                                              const KindsPtr& kinds);
+                                                              const KindsPtr& kinds,
+                                                              const ResourceEntries& resources);
 
 }  // namespace api

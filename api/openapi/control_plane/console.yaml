@@ -70,6 +70,11 @@ paths:
     get:
       operationId: listKinds
       summary: List the kinds of resources
+      parameters:
+        - name: search
+          in: query
+          description: Count only the resources that match this search of the resource API.
+          schema: {type: string}
       responses:
         '200':
           description: The configuration's kinds in its order, then the journal's by name.
@@ -103,6 +108,10 @@ paths:
         - {name: kind, in: query, schema: {type: string}}
         - {name: adapter, in: query, schema: {type: string}}
         - {name: failed, in: query, schema: {type: boolean}}
+        - name: search
+          in: query
+          description: List only the resources that match this search of the resource API.
+          schema: {type: string}
       responses:
         '200':
           description: One page.
@@ -264,8 +273,9 @@ components:
     SearchResults:
       type: object
       additionalProperties: false
-      required: [results]
+      required: [results, complete]
       properties:
+        complete: {type: boolean, description: No match was left out.}
         results: {type: array, items: {$ref: '#/components/schemas/SearchResult'}}
     SearchResult:
       type: object
@@ -449,6 +459,10 @@ components:
         notYet:
           type: boolean
           description: The state is `working`, and the adapter has reported the reason `NotYet`.
+        failedAt:
+          type: string
+          format: date-time
+          description: The state is `failed`, and has been since this time.
     UserList:
       type: object
       additionalProperties: false
