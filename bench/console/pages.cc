@@ -57,20 +57,20 @@ std::vector<ConsolePage> ResourcePages(const ConsoleSubjects& subjects) {
       "/api/hyperfleet/v1/clusters?size=50&cursor=+&order=name+asc"
       "&fields=name,generation,updated_time,deleted_time,status.conditions";
   const std::vector<std::string> history = {"kinds", resource + "/history?limit=20"};
-  const std::vector<std::string> present = {resource, "pending-resources?q=" + subjects.cluster};
+  const std::string search = "search=name+ilike+'%25777%25'";
+  const std::string waits = "pending-resources?search=id+%3D+'" + subjects.cluster + "'";
+  const std::vector<std::string> present = {resource, waits};
   // The points rise, so none is rewound from a cached one. The middle is the slowest.
   const auto as_of = [&subjects](std::size_t percent) {
     const std::size_t span = subjects.last_tx - subjects.tx_before_clusters;
     return absl::StrFormat("as_of=%d", subjects.tx_before_clusters + (span * percent / 100));
   };
   return {
-      {"resources", {{"kinds"}, {"pending-resources?kind=Cluster"}, {clusters}}},
-      {"resources, searched",
-       {{"kinds"},
-        {"pending-resources?kind=Cluster&q=777"},
-        {clusters + "&search=name+ilike+'%25777%25'"}}},
+      {"resources", {{"kinds"}, {clusters}, {waits}}},
+      {"resources, searched", {{"kinds"}, {"kinds?" + search}, {clusters + "&" + search}, {waits}}},
+      {"resources, failed", {{"kinds"}, {"pending-resources?kind=Cluster&failed=true&limit=50"}}},
       {"resources, removed",
-       {{"kinds"}, {"/api/hyperfleet/v1/resources/removed?kind=Cluster&limit=100"}}},
+       {{"kinds"}, {"/api/hyperfleet/v1/resources/removed?kind=Cluster&limit=50"}}},
       {"resources/ID", {history, present, {resource + "/statuses?size=100"}}},
       {"resources at 48 %", {{"kinds"}, {clusters + "&" + as_of(48)}}},
       {"resources/ID at 52 %",

@@ -136,7 +136,7 @@ async function createBoth(tab, { server, bank }) {
 
 export async function AMemberSeesAndCreatesWhatBelongsTogether() {
   const world = await dns();
-  const tab = await visit(world.server, 'paula');
+  const tab = await visit(world.server, 'paula', 'resources');
   await tab.sees('You see 2 zones');
   assert.deepEqual(await tab.texts('.tabs a'), ['Certificates 1', 'Records 2', 'Zones 2']);
   await (await tab.go('resources?kind=Cluster')).sees('stock kinds');
@@ -145,7 +145,7 @@ export async function AMemberSeesAndCreatesWhatBelongsTogether() {
   await createBoth(tab, world);
 
   // He may not read records, so he could not choose one.
-  const carl = await visit(world.server, 'carl');
+  const carl = await visit(world.server, 'carl', 'resources');
   assert.deepEqual(await carl.texts('.head button'), []);
   await (await carl.go(`resources/${world.front.id}`)).sees('You may not read this record.');
 }

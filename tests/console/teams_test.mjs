@@ -39,9 +39,14 @@ async function twoTeams() {
 
 export async function AnEditorChangesHerResourcesAndTakesThatBack() {
   const { server, create, pay, web } = await twoTeams();
-  const tab = await visit(server, 'paula');
+  const tab = await visit(server, 'paula', 'resources');
   await tab.sees('Your grants: editor in team=pay.');
-  assert.deepEqual(await tab.texts('#nav a'), ['Resources', 'My tools', 'My assignment']);
+  assert.deepEqual(await tab.texts('#nav a'), [
+    'Overview',
+    'Resources',
+    'My tools',
+    'My assignment',
+  ]);
   assert.deepEqual(await tab.texts(TENANTS), ['team=pay']);
   await tab.follow('Kinds');
   await tab.follow('Cluster');
@@ -100,7 +105,7 @@ export async function AnEditorChangesHerResourcesAndTakesThatBack() {
 
 export async function EachButtonFollowsTheGrantOfItsTenantAndKind() {
   const { server, policy, web } = await twoTeams();
-  const mia = await visit(server, 'mia');
+  const mia = await visit(server, 'mia', 'resources');
   await mia.sees('Create cluster…');
   await mia.assertLooksRight('member-list');
   await mia.press('mia');
@@ -118,14 +123,14 @@ export async function EachButtonFollowsTheGrantOfItsTenantAndKind() {
   writeFileSync(`${server.folder}/next`, POLICY.replace('[mia]', '[nobody]'));
   renameSync(`${server.folder}/next`, `${policy}/halos.yaml`);
 
-  const kim = await visit(server, 'kim');
+  const kim = await visit(server, 'kim', 'resources');
   assert.deepEqual(await kim.texts('.tabs a'), ['Node pools 1']);
   await kim.follow('workers');
   await kim.sees(`Cluster ${web.main.id}`, '.preview');
   assert.deepEqual(await kim.texts(ACTIONS), []);
   await picture(kim, 'member-kinds');
 
-  const bo = await visit(server, 'bo');
+  const bo = await visit(server, 'bo', 'resources');
   await bo.press('Create cluster…');
   await bo.has('dialog select:invalid');
   await bo.page.selectOption('dialog select', 'team=web');

@@ -1,37 +1,42 @@
-// Overview: what needs attention, then figures, then lists. It has only what the server uses.
+// Overview: what needs attention, then figures, then lists. It has only what the server uses,
+// and a team's member gets only the part about resources.
 
 import { href } from '../lib/address.js';
 import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { capital, count, fullName, number, share, some, sum } from '../lib/format.js';
+import { count, number, share, some } from '../lib/format.js';
 import { mayOpen } from '../lib/routes.js';
 import { may, state } from '../lib/state.js';
 import { experimentTable, withRollout } from '../shared/experiments.js';
 import { byCount, convergence, releaseState } from '../shared/releases.js';
 import { UNREADY_ADVICE, notServed, shortName } from '../shared/replicas.js';
-import { loadOwners, pathOf } from '../shared/resource_owners.js';
-import { pluralName, resourceOf } from '../shared/resources.js';
 import { rolloutPart } from '../shared/rollouts.js';
-import { bar, spark } from '../ui/charts.js';
+import { spark } from '../ui/charts.js';
 import {
   columns,
   digest,
   empty,
   facts,
   head,
-  icon,
   link,
   named,
   note,
   part,
   quote,
-  rows,
   soft,
   status,
   time,
 } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 import { fullCounters } from './overview_budgets.js';
+import { figure, task, taskList } from './overview_parts.js';
+import {
+  failedResources,
+  kindsPart,
+  loadTeamOverview,
+  readResources,
+  resourceFigures,
+} from './overview_resources.js';
 
 export const lists = [
   'kinds',
@@ -50,19 +55,16 @@ export const lists = [
 /** Heartbeats are not in the journal, so no change announces a replica that is not ready. */
 export const pollMs = 30_000;
 
-async function readFailed() {
-  const page = await get('pending-resources', { failed: true, limit: 3 });
-  return { ...page, owners: await loadOwners(page.items.map(resourceOf)) };
-}
+const MOST_EXPERIMENTS = 10;
+const MOST_ROLLOUTS = 5;
 
 async function read() {
   const { features } = state.me;
-  const [summary, fleet, kinds, failed, kills, releases, experiments, rollouts, audit, sinks] =
+  const [summary, fleet, resources, kills, releases, experiments, rollouts, audit, sinks] =
     await Promise.all([
       get('summary'),
       features.policy ? get('fleet', { limit: 0 }) : undefined,
-      features.resources ? get('kinds').then((answer) => answer.kinds) : [],
-      features.resources ? readFailed() : undefined,
+      features.resources ? readResources() : undefined,
       features.policy ? get('killswitch') : undefined,
       features.policy ? get('releases') : undefined,
       features.experiments ? get('experiments') : [],
@@ -70,20 +72,15 @@ async function read() {
       may('audit') ? get('audit', { limit: 1 }).catch(() => undefined) : undefined,
       may('audit') && features.auditExport ? get('audit/sinks').catch(() => undefined) : undefined,
     ]);
-  return { summary, fleet, kinds, failed, kills, releases, experiments, rollouts, audit, sinks };
+  return { summary, fleet, resources, kills, releases, experiments, rollouts, audit, sinks };
 }
 
 /** @typedef {Awaited<ReturnType<typeof read>>} Data */
-
-/** @param {State} tone @param {Child} words @param {Child} next @param {string} [at] */
-const task = (tone, words, next, at) =>
-  h('li', icon(tone), h('p', words), h('span.soft.num.wide', at && time(at)), h('span.num', next));
 
 /** @param {Rollout[]} rollouts */
 const stoppedRollouts = (rollouts) =>
   rollouts
     .filter((one) => one.state?.halted || one.stateError)
-    .slice(0, 3)
     .map(({ rollout: { name }, state: last, stateError }) =>
       task(
         'bad',
@@ -92,27 +89,6 @@ const stoppedRollouts = (rollouts) =>
         last?.lastAt,
       ),
     );
-
-/** @param {NonNullable<Data['failed']>} failed */
-const failedResources = ({ items, matched, owners }) => [
-  items.map((item) => {
-    const resource = resourceOf(item);
-    const name = fullName({ ...resource, name: pathOf(resource, owners) });
-    const wait = item.waitsFor.find((one) => one.state === 'failed');
-    return task(
-      'bad',
-      [`${name} failed in ${wait?.adapter}. `, quote(wait?.message)],
-      named('resources', resource.id, 'Open resource'),
-      item.since,
-    );
-  }),
-  matched > items.length &&
-    task(
-      'bad',
-      `${count(matched - items.length, 'more resource')} failed.`,
-      link('#/resources?wait=:failed', 'Show them'),
-    ),
-];
 
 function exhaustedBudgets() {
   const answer = fullCounters();
@@ -181,7 +157,7 @@ const unreadyReplicas = ({ unreadyReplicas: replicas = [] }) =>
   );
 
 /** @param {Data} data */
-function tasks({ summary, failed, releases, rollouts, audit, sinks }) {
+function tasks({ summary, resources, releases, rollouts, audit, sinks }) {
   const { hosts, requests } = summary;
   const failing = sinks?.sinks.filter((sink) => sink.lastError).length ?? 0;
   const all = [
@@ -195,7 +171,7 @@ function tasks({ summary, failed, releases, rollouts, audit, sinks }) {
         link('#/sinks', 'Open export'),
       ),
     stoppedRollouts(rollouts),
-    failed && failedResources(failed),
+    resources && failedResources(resources),
     releases?.registry && releases.rings.map(releaseTask),
     state.me.features.budgets && exhaustedBudgets(),
     deviceTask('bad', hosts.errors, 'reported an error', 'error'),
@@ -211,7 +187,7 @@ function tasks({ summary, failed, releases, rollouts, audit, sinks }) {
       ),
     expiringTokens(summary),
   ];
-  return rows('12px 1fr auto 112px', all.flat(2), empty(status('ok', 'Nothing needs attention.')));
+  return taskList(all.flat(2));
 }
 
 /** @param {Data} data */
@@ -249,44 +225,18 @@ function controlPlane({ summary, audit }) {
   );
 }
 
-/** @param {string} page @param {number} value @param {Child} what @param {Child[]} remark */
-const figure = (page, value, what, ...remark) =>
-  h('li', link(`#/${page}`, h('b.big', number(value)), ' ', what, ' ', note(remark)));
-
-/** @param {Api['KindSummary'][]} kinds */
-function resourceFigures(kinds) {
-  const [total, pending, failed] = /** @type {const} */ (['total', 'pending', 'failed']).map(
-    (member) => sum(kinds.map((kind) => kind[member])),
-  );
-  const all = total === 1 ? 'resource' : 'resources';
-  if (state.me.features.devices) {
-    return figure(
-      'resources',
-      total,
-      all,
-      `${number(pending - failed)} pending, ${number(failed)} failed`,
-    );
-  }
-  return [
-    figure('resources', total, all),
-    figure('resources', total - pending, status('ok', 'reconciled')),
-    figure('resources', pending - failed, status(pending > failed ? 'busy' : 'off', 'pending')),
-    figure('resources?wait=:failed', failed, status(failed ? 'bad' : 'off', 'failed')),
-  ];
-}
-
 /** @param {Data} data */
-function figures({ summary, releases, experiments, kinds }) {
+function figures({ summary, releases, experiments, resources }) {
   const { hosts, devices, requests, kills, runningExperiments: running } = summary;
   const { features } = state.me;
   const published = releases?.rings.filter((ring) => ring.published) ?? [];
   const machines = hosts.total + devices.unreported;
   return h(
     'ul.figures',
-    features.resources && resourceFigures(kinds),
+    resources && resourceFigures(resources, features.devices),
     features.devices &&
       figure(
-        'fleet',
+        '#/fleet',
         machines,
         machines === 1 ? 'device' : 'devices',
         `${number(devices.active + devices.unreported)} enrolled`,
@@ -294,14 +244,14 @@ function figures({ summary, releases, experiments, kinds }) {
       ),
     features.releases &&
       figure(
-        'releases',
+        '#/releases',
         published.length,
         published.length === 1 ? 'release' : 'releases',
         `for ${count(releases?.rings.length ?? 0, 'ring')}`,
       ),
     features.experiments &&
       figure(
-        'experiments',
+        '#/experiments?status=running',
         running,
         running === 1 ? 'experiment running' : 'experiments running',
         `${number(experiments.length)} in the policy`,
@@ -309,14 +259,14 @@ function figures({ summary, releases, experiments, kinds }) {
     features.requests &&
       requests &&
       figure(
-        'approvals',
+        '#/approvals',
         requests.pending,
         requests.pending === 1 ? 'pending request' : 'pending requests',
         requests.oldestAt && ['oldest: ', time(requests.oldestAt)],
       ),
     features.kills &&
       figure(
-        'kills',
+        '#/kills',
         kills.total,
         status(kills.total ? 'kill' : 'off', kills.total === 1 ? 'active kill' : 'active kills'),
         kills.lastAt && ['latest: ', time(kills.lastAt)],
@@ -363,47 +313,26 @@ function ringTable(rings, fleet) {
   );
 }
 
-/** @param {Api['KindSummary'][]} kinds */
-const kindTable = (kinds) =>
-  table(kinds, [
-    {
-      title: 'Kind',
-      cell: (row) => link(href('resources', '', { kind: row.kind }), capital(pluralName(row))),
-    },
-    { title: 'Total', look: 'num', cell: (row) => number(row.total) },
-    {
-      title: 'Reconciled',
-      look: 'chart',
-      cell: ({ total, pending, failed }) =>
-        bar(`${total - pending} of ${total} reconciled`, total, {
-          done: total - pending,
-          bad: failed,
-        }),
-    },
-    { title: 'Percent', look: 'num wide', cell: (row) => share(row.reconciled, row.total) },
-    { title: 'Pending', look: 'num', cell: (row) => number(row.pending - row.failed) },
-    { title: 'Failed', look: 'num', cell: (row) => number(row.failed) },
-  ]);
+/**
+ * @param {number} shown @param {number} total @param {string} what @param {string} address
+ */
+const theRest = (shown, total, what, address) =>
+  total > shown &&
+  h('p.more', `${number(shown)} of ${number(total)} ${what} shown`, link(address, 'Show all'));
 
 export async function load() {
+  if (!may('read')) return loadTeamOverview();
   const data = await read();
-  const { releases, fleet, kills, rollouts } = data;
+  const { resources, releases, fleet, kills, rollouts } = data;
   const running = data.experiments
     .filter((one) => one.status === 'running')
-    .slice(0, 10)
     .map((one) => withRollout(one, rollouts));
-  const kinds = data.kinds.filter((kind) => kind.total);
+  const active = rollouts.filter((one) => one.timeline.status === 'active');
   return () => [
     head('Overview'),
     columns(part('Needs attention', null, tasks(data)), part('Server', null, controlPlane(data))),
     figures(data),
-    state.me.features.resources &&
-      part(
-        'Resources',
-        null,
-        kindTable(kinds) ??
-          empty('There are no resources yet.', link('#/resources', 'Create the first one')),
-      ),
+    resources && kindsPart(resources),
     releases &&
       fleet &&
       part(
@@ -411,12 +340,18 @@ export async function load() {
         'the groups that get a release one after another',
         ringTable(releases.rings, fleet),
       ),
-    kills && running.length > 0 && part('Experiments', null, experimentTable(running, kills)),
     kills &&
-      rollouts
-        .filter((one) => one.timeline.status === 'active')
-        .slice(0, 5)
-        .map((one) => rolloutPart(one, kills)),
+      running.length > 0 &&
+      part(
+        'Experiments',
+        null,
+        experimentTable(running.slice(0, MOST_EXPERIMENTS), kills),
+        theRest(MOST_EXPERIMENTS, running.length, 'experiments', '#/experiments'),
+      ),
+    kills && [
+      active.slice(0, MOST_ROLLOUTS).map((one) => rolloutPart(one, kills)),
+      theRest(MOST_ROLLOUTS, active.length, 'active rollouts', '#/rollouts'),
+    ],
     h(
       'p.part',
       h(

@@ -1,4 +1,5 @@
-// Resources: each kind's list, with what every resource waits for, now or at an earlier point.
+// Resources: the list of one kind or of all, with what every resource waits for, now or at an
+// earlier point.
 
 import { here, href } from '../lib/address.js';
 import { get, statusOf } from '../lib/api.js';
@@ -23,28 +24,21 @@ import {
   timePicker,
   whyRefused,
 } from '../shared/resource_past.js';
+import { isName, loadRows, searchOf } from '../shared/resource_rows.js';
+import {
+  ALL_KINDS,
+  FAILED,
+  PENDING,
+  RECONCILED,
+  countOf,
+  kindNamed,
+} from '../shared/resource_scope.js';
 import { revertButton } from '../shared/resource_undo.js';
-import { progressOf, waitsInConditions } from '../shared/resource_waits.js';
-import {
-  PROGRESS,
-  ROW_FIELDS,
-  kindName,
-  pluralName,
-  read,
-  resourceOf,
-  resourceState,
-} from '../shared/resources.js';
-import {
-  creatableTenants,
-  loadTenants,
-  mayChoose,
-  parseTenant,
-  storedNote,
-  tenantChoice,
-  tenantNote,
-} from '../shared/tenants.js';
+import { progressOf } from '../shared/resource_waits.js';
+import { PROGRESS, kindName, pluralName, resourceState } from '../shared/resources.js';
+import { loadTenants, mayChoose, storedNote, tenantChoice, tenantNote } from '../shared/tenants.js';
 import { chip, filters, noMatch, tabs, textFilter } from '../ui/filters.js';
-import { loadPaged, paged } from '../ui/paging.js';
+import { paged } from '../ui/paging.js';
 import {
   columns,
   empty,
@@ -56,15 +50,14 @@ import {
   quote,
   status,
   time,
-  under,
 } from '../ui/parts.js';
 import { table } from '../ui/table.js';
+import { loadRemoved } from './resources_removed.js';
 
 export const lists = ['resources', 'kinds'];
 
-const REMOVED = '/api/hyperfleet/v1/resources/removed';
-
-/** @typedef {Resource & {waits: Api['AdapterWait'][]}} Row */
+/** @typedef {import('../shared/resource_rows.js').Row} Row */
+/** @typedef {import('../shared/resource_detail.js').Detail} Detail */
 
 /**
  * @typedef {object} Scope The chosen kind and tenant, and the other choices.
@@ -74,65 +67,8 @@ const REMOVED = '/api/hyperfleet/v1/resources/removed';
  * @property {Api['TenantList']} known
  */
 
-/** @param {Api['KindSummary']} kind @param {string} [tenant] */
-const mayCreate = ({ kind }, tenant) => creatableTenants(kind, parseTenant(tenant)).length > 0;
-
-/** Other text is an expression of the search language. @param {string} text */
-const isName = (text) => /^[\w-]*$/.test(text);
-
-/** @param {Params} params @returns {Promise<Batch<Row>>} */
-async function readWaiting(params) {
-  const page = await get('pending-resources', params);
-  return { ...page, rows: page.items.map((one) => ({ ...resourceOf(one), waits: one.waitsFor })) };
-}
-
-/** @param {Api['KindSummary']} kind @param {Route['query']} query @returns {Promise<Paged<Row>>} */
-async function loadRows(kind, { q = '', wait, sort = 'name', as_of: point, tenant }) {
-  const text = q.trim();
-  if (wait) {
-    const filter = {
-      kind: kind.kind,
-      q,
-      tenant,
-      ...(wait === ':failed' ? { failed: true } : { adapter: wait }),
-    };
-    return loadPaged(
-      'waiting',
-      (limit, cursor) =>
-        readWaiting({ ...filter, limit, cursor, sort: sort === '-name' ? sort : '' }),
-      (row) => row.id,
-    );
-  }
-  const exact = await Promise.all([
-    kind.pending && !point
-      ? readWaiting({ kind: kind.kind, tenant, q: isName(text) ? text : '' })
-      : undefined,
-    kind.failed && !point
-      ? readWaiting({ kind: kind.kind, tenant, failed: true, limit: 1000 })
-      : undefined,
-  ]);
-  const known = new Map(exact.flatMap((page) => page?.rows ?? []).map((row) => [row.id, row]));
-  // A blank cursor asks for the first page and for the cursor of the next.
-  return loadPaged(
-    'all',
-    async (limit, cursor = ' ') => {
-      /** @type {Items<Resource>} */
-      const page = await readerAt(point)(kind.path, {
-        tenant,
-        search: text && isName(text) ? `name ilike '%${text}%'` : text,
-        order: sort.startsWith('-') ? `${sort.slice(1)} desc` : `${sort} asc`,
-        fields: ROW_FIELDS,
-        size: Math.min(limit, 100),
-        cursor,
-      });
-      const rows = page.items.map(
-        (one) => known.get(one.id) ?? { ...one, waits: waitsInConditions(one, kind) },
-      );
-      return { rows, next: page.next_cursor, matched: page.total };
-    },
-    (row) => row.id,
-  );
-}
+/** @param {Api['KindSummary']} kind */
+const nounOf = ({ kind }) => (kind === ALL_KINDS ? 'resource' : kindName(kind));
 
 /** @param {Row} row @param {boolean} hasMatrix Other columns show the adapters. */
 function waitNotes({ waits }, hasMatrix) {
@@ -148,7 +84,7 @@ function waitNotes({ waits }, hasMatrix) {
  * @param {Row[]} rows @param {Owners} owners @param {Api['KindSummary']} kind
  * @param {Route['query']} query
  */
-function matrix(rows, owners, kind, { show, wait, sort = 'name', as_of: point }) {
+function matrix(rows, owners, kind, { show, sort = 'name', as_of: point }) {
   const hasRoom = !point && matchMedia('(min-width: 1280px)').matches;
   const adapters = kind.adapters.length <= 6 ? kind.adapters : [];
   /** @param {Row} row */
@@ -165,10 +101,14 @@ function matrix(rows, owners, kind, { show, wait, sort = 'name', as_of: point })
           sort: 'name',
           cell: (row) => [link(address(row), row.name), tenantNote(row)],
         },
-        Boolean(kind.parent) && { title: 'Owner', cell: (row) => ownerLinks(row, owners, point) },
+        kind.kind === ALL_KINDS && { title: 'Kind', cell: (row) => row.kind },
+        rows.some((row) => row.owner_references) && {
+          title: 'Owner',
+          cell: (row) => ownerLinks(row, owners, point),
+        },
         {
           title: 'Generation',
-          sort: wait ? undefined : 'generation',
+          sort: 'generation',
           look: 'num wide',
           cell: (row) => row.generation,
         },
@@ -188,7 +128,7 @@ function matrix(rows, owners, kind, { show, wait, sort = 'name', as_of: point })
         })),
         !show && {
           title: 'Changed',
-          sort: wait ? undefined : 'updated_time',
+          sort: 'updated_time',
           look: 'num wide',
           cell: (row) => time(row.updated_time),
         },
@@ -211,7 +151,7 @@ function matrix(rows, owners, kind, { show, wait, sort = 'name', as_of: point })
   ];
 }
 
-/** @param {import('../shared/resource_detail.js').Detail} detail @param {Owners} owners */
+/** @param {Detail} detail @param {Owners} owners */
 const preview = (detail, owners) =>
   h(
     'section.preview.stack',
@@ -219,12 +159,7 @@ const preview = (detail, owners) =>
     h(
       'div.ends',
       h('h2', detail.name),
-      h(
-        'span.num',
-        link(href('resources', detail.id), 'Open'),
-        '\u00a0·\u00a0',
-        link(here({ show: '' }), 'Close'),
-      ),
+      h('span.num', link(href('resources', detail.id), 'Open'), '\u00a0·\u00a0', closePreview()),
     ),
     h('p', standing(detail)),
     detail.resource && [deletionNotice(detail.resource), resourceFacts(detail.resource, owners)],
@@ -232,78 +167,51 @@ const preview = (detail, owners) =>
     resourceHistory(detail),
   );
 
-/** @param {Api['KindSummary']} kind @param {Route['query']} query */
-const search = (kind, { wait, as_of: point }) =>
-  filters(
-    textFilter('q', 'Search resources', {
-      placeholder: wait ? 'Name' : "Name, or labels.tier = 'prod' and Enter",
-      isReady: isName,
-      maxlength: wait ? 128 : 4096,
-      style: 'flex-basis: 360px',
-    }),
-    !point &&
-      kind.adapters.map(
-        ({ name, waiting }) =>
-          (waiting > 0 || wait === name) && chip('wait', name, `Waiting for ${name}`, waiting),
-      ),
-    !point &&
-      (kind.failed > 0 || wait === ':failed') &&
-      chip('wait', ':failed', 'Failed', kind.failed),
+const closePreview = () => link(here({ show: '' }), 'Close');
+
+/** @param {string} id */
+const missingPreview = (id) =>
+  h(
+    'section.preview.stack',
+    { 'aria-label': 'Not found' },
+    h('div.ends', h('h2', 'Not found'), h('span.num', closePreview())),
+    h('p', 'No resource that you may read has the id ', h('code', id), '.'),
   );
 
 /**
- * @param {string} kind @param {string} [tenant]
- * @returns {Promise<Items<Revision & {resource: Resource}> & {complete: boolean}>}
+ * A chip stays while the user searches, and counts what it would then list.
+ * @param {Api['KindSummary']} kind @param {Api['KindSummary']} found @param {string} [chosen]
  */
-const readRemoved = (kind, tenant) => read(REMOVED, { kind, tenant, limit: 100 });
+const stateChips = (kind, found, chosen) =>
+  [
+    [RECONCILED, 'Reconciled'],
+    [PENDING, 'Pending'],
+    [FAILED, 'Failed'],
+    ...kind.adapters.map(({ name }) => [name, `Waiting for ${name}`]),
+  ].map(
+    ([wait, label]) =>
+      (wait === chosen || (kind.pending > 0 && countOf(kind, wait) > 0)) &&
+      chip('wait', wait, label, countOf(found, wait)),
+  );
 
-/** @param {Scope} scope @returns {Promise<View>} */
-async function loadRemoved({ kind, kinds, tenant, known }) {
-  const parent = kinds.find((one) => one.kind === kind.parent);
-  // A child is often removed together with its owner.
-  const [{ items, complete }, above] = await Promise.all([
-    readRemoved(kind.kind, tenant),
-    parent && readRemoved(parent.kind, tenant),
-  ]);
-  const removed = [...items, ...(above?.items ?? [])].map(({ resource }) => resource);
-  const owners = await loadOwners(removed);
-  return () => [
-    head(
-      under(
-        href('resources', '', { kind: kind.kind, tenant }).slice(2),
-        'Resources',
-        `Removed ${pluralName(kind)}`,
-      ),
-      `Open one to see its history${mayCreate(kind, tenant) ? ' and to restore it' : ''}.`,
-      tenantChoice(known, tenant),
-    ),
-    table(
-      items,
-      [
-        {
-          title: 'Name',
-          cell: ({ resource }) => [
-            link(href('resources', resource.id), resource.name),
-            tenantNote(resource),
-          ],
-        },
-        Boolean(kind.parent) && { title: 'Owner', cell: (row) => ownerLinks(row.resource, owners) },
-        { title: 'Deleted by', cell: ({ resource, actor }) => resource.deleted_by ?? actor },
-        { title: 'Removed', look: 'num', cell: (row) => time(row.time) },
-      ],
-      { otherwise: empty(`The journal has no removed ${pluralName(kind)}.`) },
-    ),
-    !complete &&
-      h('p.more', 'Older ones are not shown.', may('audit') && ' The audit links to them.'),
-  ];
-}
+/** @param {Child[]} chips */
+const search = (...chips) =>
+  filters(
+    textFilter('q', 'Search resources', {
+      placeholder: "Name, or labels.tier = 'prod' and Enter",
+      isReady: isName,
+      maxlength: 4096,
+      style: 'flex-basis: 360px',
+    }),
+    chips,
+  );
 
 /** @param {Scope} scope @param {string} [point] */
 const kindTabs = ({ kinds, kind, tenant }, point) =>
   tabs(
     'Kinds',
     [...new Set([...offeredKinds(kinds), kind])].map((one) => ({
-      title: capital(pluralName(one)),
+      title: one.kind === ALL_KINDS ? 'All kinds' : capital(pluralName(one)),
       total: point ? undefined : one.total,
       address: href('resources', '', { kind: one.kind, tenant, as_of: point }),
       isCurrent: one === kind,
@@ -318,27 +226,29 @@ const kindTabs = ({ kinds, kind, tenant }, point) =>
 async function loadPast(scope, { q, sort }, point) {
   const { kind, tenant, known } = scope;
   const query = { q, sort, tenant, as_of: point };
-  const list = await loadRows(kind, query).catch(refusedPoint);
+  const list = await loadRows(scope, query).catch(refusedPoint);
   const owners = await loadOwners(list instanceof Error ? [] : list.rows, readerAt(point));
   const nothing = q
-    ? noMatch(kindName(kind.kind), { kind: kind.kind, tenant, as_of: point })
+    ? noMatch(nounOf(kind), { kind: kind.kind, tenant, as_of: point })
     : empty(`There were no ${pluralName(kind)}.`);
   const total = list instanceof Error || q ? undefined : list.matched;
   return () => [
     head(
       'Resources',
-      total !== undefined && `Halo held ${count(total, kindName(kind.kind), pluralName(kind))}.`,
+      total !== undefined && `Halo held ${count(total, nounOf(kind), pluralName(kind))}.`,
       tenantChoice(known, tenant),
     ),
     pastNotice(point),
     timePicker(point),
     kindTabs(scope, point),
-    search(kind, query),
+    search(),
     list instanceof Error
       ? whyRefused(list)
       : paged(list, list.rows.length ? matrix(list.rows, owners, kind, query) : nothing),
   ];
 }
+
+const toKinds = () => h('a.btn', { href: href('kinds') }, 'Kinds');
 
 /** @param {Scope} scope */
 const newButton = ({ kind, kinds, tenant }) =>
@@ -350,7 +260,9 @@ const noResources = (scope) =>
     `There are no ${pluralName(scope.kind)}.`,
     offeredKinds(scope.kinds).includes(scope.kind)
       ? newButton(scope) && 'You can create one here.'
-      : 'This is one of HyperFleet’s stock kinds. Ask an administrator whether it is in use here.',
+      : scope.kind.stock &&
+          'This is one of HyperFleet’s stock kinds. ' +
+            'Ask an administrator whether it is in use here.',
   );
 
 /** @param {Scope} scope */
@@ -358,9 +270,9 @@ function totals({ kind, tenant }) {
   const { total, pending, failed } = kind;
   return [
     may('read') ? 'Halo holds ' : 'You see ',
-    count(total, kindName(kind.kind), pluralName(kind)),
+    count(total, nounOf(kind), pluralName(kind)),
     tenant && ` in ${tenant}`,
-    kind.adapters.length > 0 &&
+    (kind.adapters.length > 0 || pending > 0) &&
       total > 0 &&
       `: ${number(total - pending)} reconciled, ${number(pending - failed)} pending, ` +
         `${number(failed)} failed`,
@@ -378,44 +290,56 @@ const closedTenant = (tenant) => [
   ),
 ];
 
-/** @param {Route} route @returns {Promise<View>} */
-export async function load({ query }) {
-  const { tenant } = query;
-  if (!mayChoose(tenant)) return () => closedTenant(tenant);
-  const [{ kinds }, known] = await Promise.all([get('kinds', { tenant }), loadTenants()]);
-  const kind = kinds.find((one) => one.kind === query.kind) ?? openingKind(kinds, query);
-  const toKinds = h('a.btn', { href: href('kinds') }, 'Kinds');
-  if (!kind) {
-    return () => [
-      head('Resources', null, toKinds),
-      empty('The server has no kind that you may read.'),
-    ];
-  }
-  const scope = { kind, kinds, tenant, known };
-  if (query.as_of) return may('admin') ? loadPast(scope, query, query.as_of) : pastNeedsAdmin;
-  if (query.removed) return loadRemoved(scope);
-  const [list, detail] = await Promise.all([
-    loadRows(kind, query).catch((/** @type {Error} */ error) =>
-      statusOf(error) === 400 ? error : Promise.reject(error),
-    ),
-    query.show ? loadResource(query.show) : undefined,
+/** @param {Omit<Scope, 'kind'>} scope @param {string} [name] The kind in the address. */
+const closedKind = ({ tenant, known }, name) => [
+  head('Resources', null, tenantChoice(known, tenant), toKinds()),
+  name
+    ? empty(
+        ['You may read no kind with the name ', h('bdi', name), '.'],
+        link(href('resources', '', { tenant }), 'Show the other resources'),
+      )
+    : empty('The server has no kind that you may read.'),
+];
+
+/**
+ * Returns the rows, and the kind with the counts of the search.
+ * @param {Scope} scope @param {Route['query']} query
+ */
+async function loadFound(scope, query) {
+  const search = searchOf(query.q);
+  const { kinds } = search ? await get('kinds', { tenant: scope.tenant, search }) : scope;
+  return { found: kindNamed(kinds, scope.kind.kind), list: await loadRows(scope, query) };
+}
+
+/** Makes a result of a failure with this status. @param {number} code */
+const expected = (code) => (/** @type {Error} */ error) =>
+  statusOf(error) === code ? error : Promise.reject(error);
+
+/** @param {Scope} scope @param {Route['query']} query @returns {Promise<View>} */
+async function loadPresent(scope, query) {
+  const { kind, tenant, known } = scope;
+  const [result, detail] = await Promise.all([
+    loadFound(scope, query).catch(expected(400)),
+    query.show ? loadResource(query.show).catch(expected(404)) : undefined,
   ]);
-  const rows = list instanceof Error ? [] : list.rows;
-  const owners = await loadOwners(detail?.resource ? [...rows, detail.resource] : rows);
-  const { total } = kind;
-  const nothing = total
-    ? noMatch(kindName(kind.kind), { kind: kind.kind, tenant })
+  const { found = kind, list } = result instanceof Error ? { list: result } : result;
+  const shown = detail instanceof Error ? [] : (detail?.resource ?? []);
+  const owners = await loadOwners([list instanceof Error ? [] : list.rows, shown].flat());
+  const nothing = kind.total
+    ? noMatch(nounOf(kind), { kind: kind.kind, tenant })
     : noResources(scope);
   return () => [
-    head('Resources', totals(scope), tenantChoice(known, tenant), toKinds, newButton(scope)),
+    head('Resources', totals(scope), tenantChoice(known, tenant), toKinds(), newButton(scope)),
     timePicker(undefined),
     kindTabs(scope),
-    total > 0 && search(kind, query),
+    kind.total > 0 && search(stateChips(kind, found, query.wait)),
     list instanceof Error
       ? mistake(list.message)
       : columns(
           paged(list, list.rows.length ? matrix(list.rows, owners, kind, query) : nothing),
-          detail && preview(detail, owners),
+          detail instanceof Error
+            ? missingPreview(query.show ?? '')
+            : detail && preview(detail, owners),
         ),
     note(
       link(
@@ -425,4 +349,22 @@ export async function load({ query }) {
     ),
     storedNote(known, tenant),
   ];
+}
+
+/** @param {Route} route @returns {Promise<View>} */
+export async function load({ page, id, query }) {
+  const { tenant } = query;
+  if (!mayChoose(tenant)) return () => closedTenant(tenant);
+  if (query.as_of && !may('admin')) return pastNeedsAdmin;
+  const [{ kinds }, known] = await Promise.all([get('kinds', { tenant }), loadTenants()]);
+  const name = query.kind || (query.wait ? ALL_KINDS : openingKind(kinds)?.kind);
+  const kind = name && kindNamed(kinds, name);
+  if (!kind) return () => closedKind({ kinds, tenant, known }, name);
+  // With the kind in it, the address opens the same list for everybody, and after every change.
+  if (!query.kind && here({}) === href(page, id, query)) {
+    history.replaceState(history.state, '', here({ kind: name }));
+  }
+  const scope = { kind, kinds, tenant, known };
+  if (query.as_of) return loadPast(scope, query, query.as_of);
+  return query.removed ? loadRemoved(scope) : loadPresent(scope, query);
 }

@@ -4,9 +4,6 @@ import { may, state } from '../lib/state.js';
 
 /** @typedef {Api['KindSummary']} Kind */
 
-/** A live change must not move the list to another kind. @type {string | undefined} */
-let opened;
-
 /** Returns the kinds whose resources a new one needs. @param {Kind} kind */
 export const neededKinds = ({ parent, references = [] }) => [
   ...(parent ? [parent] : []),
@@ -31,19 +28,12 @@ export function offeredKinds(kinds) {
   return may('admin') ? [...new Set([...used, ...kinds])] : used;
 }
 
-/** @param {Kind[]} kinds @param {Route['query']} query @returns {Kind | undefined} */
-export function openingKind(kinds, { wait }) {
+/** @param {Kind[]} kinds @returns {Kind | undefined} */
+export function openingKind(kinds) {
   /** An earlier wish counts for more than all later ones. @type {((kind: Kind) => boolean)[]} */
-  const wishes = [
-    ({ failed }) => wait === ':failed' && failed > 0,
-    ({ total }) => total > 0,
-    ({ kind, total }) => kind === opened && total > 0,
-    (kind) => !neededKinds(kind).length,
-  ];
-  const [best] = wishes.reduce(
+  const wishes = [({ total }) => total > 0, (kind) => !neededKinds(kind).length];
+  return wishes.reduce(
     (left, wish) => (left.some(wish) ? left.filter(wish) : left),
     offeredKinds(kinds),
-  );
-  opened = best?.kind;
-  return best;
+  )[0];
 }

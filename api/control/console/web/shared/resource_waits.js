@@ -1,5 +1,5 @@
 // Works out which adapters a resource waits for. `pending-resources` does the same, but only for
-// the present and not for a chosen set of resources.
+// the present.
 
 import { conditionOf } from './resources.js';
 
