@@ -78,7 +78,7 @@ export async function FiltersAndPreviewsAnswerQuestions() {
 
   await tab.go('fleet?tab=versions');
   await tab.row('beta').getByRole('link').click();
-  await tab.press('Drift 2');
+  await tab.press('Drift 1');
   await tab.sees('lt-4471', ONLY_ROW);
   await tab.go('toggles');
   await tab.press('Overdue 1');

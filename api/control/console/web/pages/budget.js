@@ -41,6 +41,12 @@ export async function load({ id, query: { q, use } }) {
     },
     ({ key }) => key,
   );
+  /** The totals ignore the search. @param {'full' | 'near'} level */
+  const countAt = async (level) =>
+    q
+      ? ((await get('budgets', { budget: id, q, use: level, limit: 0 })).matched ?? 0)
+      : total[level];
+  const [full, near] = await Promise.all([countAt('full'), countAt('near')]);
   const otherwise = total.counters
     ? noMatch(budget.scope)
     : empty('Nobody has spent in this window.', 'Users appear when a gateway reports their calls.');
@@ -49,8 +55,8 @@ export async function load({ id, query: { q, use } }) {
     budget.scope !== 'org' &&
       filters(
         textFilter('q', `Filter by ${budget.scope}`),
-        chip('use', 'full', 'At the limit', total.full),
-        chip('use', 'near', 'Near the limit', total.near),
+        chip('use', 'full', 'At the limit', full),
+        chip('use', 'near', 'Near the limit', near),
       ),
     paged(list, rows('1fr 1fr 1fr', list.rows.map(row), otherwise)),
   ];

@@ -18,13 +18,10 @@ export async function load({ query }) {
     get('reach'),
   ]);
   const all = experiments.map((one) => withRollout(one, rollouts));
+  const found = all.filter((one) => matches([one.name, ...one.rings], query.q));
   const list = await pageThrough(
     'experiments',
-    all.filter(
-      (one) =>
-        (!query.status || query.status === stateOf(one, kills)) &&
-        matches([one.name, ...one.rings], query.q),
-    ),
+    found.filter((one) => !query.status || query.status === stateOf(one, kills)),
     (row) => row.name,
   );
   return () => [
@@ -38,7 +35,7 @@ export async function load({ query }) {
                 'status',
                 word,
                 capital(word),
-                all.filter((one) => stateOf(one, kills) === word).length,
+                found.filter((one) => stateOf(one, kills) === word).length,
               ),
             ),
           ),

@@ -60,25 +60,30 @@ const HOST_COLUMNS = [
   { title: 'Last seen', sort: 'lastSeen', look: 'num', cell: (row) => time(row.lastSeen) },
 ];
 
+/**
+ * The totals ignore the filters, so a chip of a narrowed list needs a count of its own.
+ * @param {Params} filter
+ */
+async function countChips(filter) {
+  if (!Object.values(filter).some(Boolean)) return undefined;
+  const [errors, drift, silent] = await Promise.all(
+    ['error', 'drift', 'silent'].map(
+      async (name) => (await get('fleet', { ...filter, [name]: true, limit: 0 })).matched ?? 0,
+    ),
+  );
+  return { errors, drift, silent };
+}
+
 /** @param {Route['query']} query @returns {Tab} */
 async function hostsTab({ q, ring, harness, version, drift, silent, error, sort = 'hostname' }) {
+  const filter = { q, ring, harness, version, drift, silent, error };
   /** @type {Api['FleetRing'][]} */
   let rings = [];
+  const counts = await countChips(filter);
   const list = await loadPaged(
     'hosts',
     async (limit, cursor) => {
-      const page = await get('fleet', {
-        q,
-        ring,
-        harness,
-        version,
-        drift,
-        silent,
-        error,
-        sort,
-        limit,
-        cursor,
-      });
+      const page = await get('fleet', { ...filter, sort, limit, cursor });
       rings = page.rings;
       return { ...page, rows: page.hosts };
     },
@@ -107,9 +112,9 @@ async function hostsTab({ q, ring, harness, version, drift, silent, error, sort 
                 .filter((one) => !harness || one.harness === harness)
                 .map((one) => one.version),
             ),
-            chip('error', 'true', 'Error', hosts.errors),
-            chip('drift', 'true', 'Drift', hosts.drift),
-            chip('silent', 'true', 'No report for a day', hosts.silent),
+            chip('error', 'true', 'Error', (counts ?? hosts).errors),
+            chip('drift', 'true', 'Drift', (counts ?? hosts).drift),
+            chip('silent', 'true', 'No report for a day', (counts ?? hosts).silent),
           ),
           paged(
             list,
@@ -145,8 +150,11 @@ async function versionsTab() {
           { title: 'Tool', cell: (row) => row.harness },
           {
             title: 'Version',
+            // An empty filter selects all devices, so such a row has no list.
             cell: ({ ring, harness, version }) =>
-              link(href('fleet', '', { ring, harness, version }), version || 'missing'),
+              ring && version
+                ? link(href('fleet', '', { ring, harness, version }), version)
+                : version || 'missing',
           },
           { title: 'Devices', look: 'num', cell: (row) => number(row.devices) },
           {

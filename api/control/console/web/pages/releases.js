@@ -3,7 +3,7 @@
 import { href } from '../lib/address.js';
 import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { count, number, sentence } from '../lib/format.js';
+import { count, number, sentence, sum } from '../lib/format.js';
 import { byCount, convergence, releaseState } from '../shared/releases.js';
 import {
   digest,
@@ -31,9 +31,8 @@ function ringRow(release) {
     convergence: { total, onDigest, digests },
   } = release;
   const [state, word, problem] = releaseState(release);
-  const others = byCount(digests)
-    .filter(([hash]) => hash !== release.digest)
-    .slice(0, 3);
+  const others = byCount(digests).filter(([hash]) => hash !== release.digest);
+  const rest = sum(others.splice(3).map(([, devices]) => devices));
   return h(
     'li',
     { key: ring },
@@ -65,6 +64,7 @@ function ringRow(release) {
       ),
       convergence(release),
       others.map(([hash, devices]) => note(`${number(devices)} on `, digest(hash) || 'none')),
+      rest > 0 && note(`${number(rest)} on other releases`),
     ),
   );
 }

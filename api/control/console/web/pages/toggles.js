@@ -40,7 +40,7 @@ export async function load({ query }) {
           filters(
             textFilter('q', 'Filter by name or owner'),
             CHIPS.map(([member, label]) =>
-              chip(member, 'true', label, toggles.filter((one) => one[member]).length),
+              chip(member, 'true', label, found.filter((one) => one[member]).length),
             ),
           ),
           paged(

@@ -10,21 +10,21 @@ import { explain } from './states.js';
 
 let typed = '';
 /** @typedef {Api['SearchResult'] & {owner?: string}} Result */
-/** @type {{q: string, results: Result[], error?: unknown} | undefined} */
+/** @type {{q: string, results: Result[], complete?: boolean, error?: unknown} | undefined} */
 let found;
 let selected = 0;
 let timer = 0;
 
 /** Only their owners tell children of one name apart. @param {string} q */
 async function readResults(q) {
-  const { results } = await get('search', { q });
+  const { results, complete } = await get('search', { q });
   const ids = results.filter(({ type }) => type === 'resource').map(({ id }) => id);
-  if (!ids.length) return { results };
+  if (!ids.length) return { results, complete };
   const { loadOwners, ownerPath, readByIds } = await import('../shared/resource_owners.js');
   const resources = await readByIds(ids);
   const owners = await loadOwners(resources);
   const paths = new Map(resources.map((one) => [one.id, ownerPath(one, owners)]));
-  return { results: results.map((one) => ({ ...one, owner: paths.get(one.id) })) };
+  return { complete, results: results.map((one) => ({ ...one, owner: paths.get(one.id) })) };
 }
 
 async function lookUp() {
@@ -141,6 +141,7 @@ export function search() {
               found.results.map(option),
             )
           : h('p.soft', { role: 'status' }, explain(found.error ?? 'Nothing has that name')),
+        found.complete === false && h('p.soft', 'More names match. These are the closest.'),
       ),
   );
 }
