@@ -11,7 +11,7 @@ const GROUPS = [
         path: '',
         title: 'Overview',
         key: 'o',
-        needs: 'read',
+        needs: 'browse',
         list: () => import('../pages/overview.js'),
       },
       {
@@ -276,8 +276,7 @@ export function menu() {
 
 /** @param {Pick<Route, 'page'>} route */
 export function pageAt(route) {
-  const home = may('browse') ? 'resources' : 'kiosk';
-  const path = route.page || (may('read') ? '' : home);
+  const path = route.page || (may('browse') ? '' : 'kiosk');
   return [...LISTED, ...UNLISTED].find((page) => page.path === path || page.detailPath === path);
 }
 

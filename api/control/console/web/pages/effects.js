@@ -2,9 +2,9 @@
 
 import { get } from '../lib/api.js';
 import { count } from '../lib/format.js';
-import { effectTable } from '../shared/effects.js';
+import { effectTable, subjectOf } from '../shared/effects.js';
 import { notSetUp } from '../shared/features.js';
-import { chip, filters, matches, noMatch, textFilter } from '../ui/filters.js';
+import { chip, choice, filters, matches, noMatch, textFilter } from '../ui/filters.js';
 import { pageThrough, paged } from '../ui/paging.js';
 import { empty, head, say } from '../ui/parts.js';
 
@@ -15,12 +15,14 @@ const STATES = { pending: 'Pending', abandoned: 'Failed', done: 'Done' };
 /** @param {Route} route */
 export async function load({ query }) {
   const { effects } = await get('effects');
+  const found = effects.filter(
+    ({ target, kind, verdict, channel }) =>
+      (query.subject ?? subjectOf({ kind, target })) === subjectOf({ kind, target }) &&
+      matches([target, kind, verdict, channel], query.q),
+  );
   const list = await pageThrough(
     'effects',
-    effects.filter(
-      ({ state, target, kind, verdict, channel }) =>
-        (query.state ?? state) === state && matches([target, kind, verdict, channel], query.q),
-    ),
+    found.filter(({ state }) => (query.state ?? state) === state),
     (effect) => effect.id,
   );
   const failing = effects.filter((one) => one.state === 'pending' && one.lastError).length;
@@ -37,8 +39,9 @@ export async function load({ query }) {
       ? [
           filters(
             textFilter('q', 'Filter by name or verdict'),
+            query.subject && choice('subject', 'All subjects', []),
             Object.entries(STATES).map(([state, label]) =>
-              chip('state', state, label, effects.filter((one) => one.state === state).length),
+              chip('state', state, label, found.filter((one) => one.state === state).length),
             ),
           ),
           paged(list, effectTable(list.rows) ?? noMatch('pull request or message')),

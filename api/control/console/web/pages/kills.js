@@ -117,11 +117,10 @@ export async function load({ query }) {
   const known = new Map(switches.map((one) => [one.key, one]));
   const alive = switches.filter(({ key }) => !keys.has(key));
   const dead = await pageThrough('killed', sortedBy(killed, '-at'), (entry) => entry.experiment);
+  const found = alive.filter((one) => matches([one.name, one.owner], query.q));
   const list = await pageThrough(
     'alive',
-    sortedBy(alive, query.sort).filter(
-      (one) => (query.kind ?? one.kind) === one.kind && matches([one.name, one.owner], query.q),
-    ),
+    sortedBy(found, query.sort).filter((one) => (query.kind ?? one.kind) === one.kind),
     (one) => one.key,
   );
   const { policy, killSwitch } = state.me.features;
@@ -164,7 +163,7 @@ export async function load({ query }) {
               'kind',
               kind,
               `${capital(kind)}s`,
-              alive.filter((one) => one.kind === kind).length,
+              found.filter((one) => one.kind === kind).length,
             ),
           ),
         ),

@@ -197,15 +197,11 @@ const COLUMNS = [
 /** @param {Route} route */
 export async function load({ query: { q, state, sort = '-createdAt' } }) {
   const { tokens } = await get('service-tokens');
-  const found = tokens.filter(
-    (one) =>
-      (!state || state === stateOf(one)) &&
-      matches(
-        [one.principal, one.role, limitsOf(one), one.owner, one.description, one.createdBy],
-        q,
-      ),
+  const found = tokens.filter((one) =>
+    matches([one.principal, one.role, limitsOf(one), one.owner, one.description, one.createdBy], q),
   );
-  const list = await pageThrough('tokens', sortedBy(found, sort), (token) => token.id);
+  const chosen = found.filter((one) => !state || state === stateOf(one));
+  const list = await pageThrough('tokens', sortedBy(chosen, sort), (token) => token.id);
   const otherwise = noMatch('token');
   return () => [
     head(
@@ -218,7 +214,7 @@ export async function load({ query: { q, state, sort = '-createdAt' } }) {
           filters(
             textFilter('q', 'Name, id, role, tenant or owner'),
             Object.entries(STATES).map(([value, label]) =>
-              chip('state', value, label, tokens.filter((one) => stateOf(one) === value).length),
+              chip('state', value, label, found.filter((one) => stateOf(one) === value).length),
             ),
           ),
           paged(list, table(list.rows, COLUMNS, { keyOf: list.keyOf, sorted: sort, otherwise })),

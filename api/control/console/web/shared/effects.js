@@ -1,5 +1,6 @@
 // The pull requests and notifications that Halo sends, with their state.
 
+import { href } from '../lib/address.js';
 import { count, sentence } from '../lib/format.js';
 import { link, named, note, part, pullRequest, status, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
@@ -8,8 +9,11 @@ import { table } from '../ui/table.js';
 const PAGES = { experiment: 'experiments', rollout: 'rollouts', toggle: 'toggles' };
 const MOST_ON_A_DETAIL = 10;
 
-/** @param {Api['Effect']} effect */
+/** @param {Pick<Api['Effect'], 'kind'>} effect */
 const nounOf = ({ kind }) => kind.split('.')[0];
+
+/** Gives `rollout NAME`, for example. @param {Pick<Api['Effect'], 'kind' | 'target'>} effect */
+export const subjectOf = (effect) => `${nounOf(effect)} ${effect.target}`;
 
 /** @param {Api['Effect']} effect */
 function what({ channel, url, verdict }) {
@@ -56,7 +60,8 @@ export function effectsPart(all, noun, name) {
     own.length > 0 &&
     part(
       'Pull requests and messages',
-      own.length > MOST_ON_A_DETAIL && link(`#/effects?q=${name}`, `all ${own.length}`),
+      own.length > MOST_ON_A_DETAIL &&
+        link(href('effects', '', { subject: subjectOf(own[0]) }), `all ${own.length}`),
       effectTable(own.slice(0, MOST_ON_A_DETAIL), false),
     )
   );

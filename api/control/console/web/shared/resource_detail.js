@@ -33,7 +33,7 @@ export async function loadResource(id) {
   const [resource, pending] = await Promise.all([
     // An older removal was restored.
     newest?.removal ? undefined : read(RESOURCE, { id }),
-    get('pending-resources', { q: id }),
+    get('pending-resources', { search: `id = ${JSON.stringify(id)}` }),
   ]);
   const last = resource ?? revisions.rows.find((row) => row.resource)?.resource;
   const name = last ? fullName(last) : id;
