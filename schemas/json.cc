@@ -20,6 +20,7 @@
 #include "schemas/renewal.h"
 #include "schemas/service_token.h"
 #include "schemas/streams.h"
+#include "schemas/text_mask.h"
 
 namespace schemas {
 namespace {
@@ -62,8 +63,9 @@ std::string ShownName(std::string_view enumerator) {
 // verifier bounds the depth.
 class TableWriter {
  public:
-  TableWriter(const reflection::Schema& schema, const SensitiveWords& sensitive, std::string& out)
-      : schema_(schema), sensitive_(sensitive), out_(out) {}
+  TableWriter(const reflection::Schema& schema, const SensitiveWords& sensitive,
+              const FindPasswords& passwords, std::string& out)
+      : schema_(schema), sensitive_(sensitive), passwords_(passwords), out_(out) {}
 
   void Write(const reflection::Object& object, const flatbuffers::Table& table) {
     std::vector<const reflection::Field*> fields(object.fields()->begin(), object.fields()->end());
@@ -86,9 +88,9 @@ class TableWriter {
                         Is(flatbuffers::GetFieldS(table, *fields.front()), kServiceTokenKind));
       // Guards say `true` for carrying on, here: for showing what the field holds.
       if (GUARD("schemas.secret", !IsSecret(*field)) && !is_sensitive_label && !is_service_token) {
-        WriteField(*field, table);
+        WriteField(object, *field, table);
       } else {
-        out_ += kMaskedValue;
+        engine::AppendJsonString(kHidden, out_);
       }
     }
     out_ += separator == '{' ? "{}" : "}";
@@ -101,17 +103,29 @@ class TableWriter {
     return !has_default && !table.CheckField(field.offset());
   }
 
-  void WriteField(const reflection::Field& field, const flatbuffers::Table& table) {
+  std::string ShownText(const reflection::Object& object, const reflection::Field& field,
+                        const flatbuffers::Table& table) const {
+    const std::string_view text = flatbuffers::GetFieldS(table, field)->string_view();
+    if (Is(object.name(), "schemas.Resource") && Is(field.name(), "spec") && passwords_) {
+      const auto* kind = flatbuffers::GetFieldS(table, *object.fields()->LookupByKey("kind"));
+      return MaskJson(text, sensitive_, passwords_(Text(kind), text));
+    }
+    if (Is(field.name(), "spec") || Is(field.name(), "data") || Is(field.name(), "metadata")) {
+      return MaskJson(text, sensitive_);
+    }
+    const bool is_free_text = Is(field.name(), "message") || Is(field.name(), "value");
+    return is_free_text ? TextMask(sensitive_).Text(text) : std::string(text);
+  }
+
+  void WriteField(const reflection::Object& object, const reflection::Field& field,
+                  const flatbuffers::Table& table) {
     const reflection::Type& type = *field.type();
     if (flatbuffers::IsFloat(type.base_type())) {
       WriteReal(flatbuffers::GetAnyFieldF(table, field));
     } else if (flatbuffers::IsScalar(type.base_type())) {
       WriteInteger(type.base_type(), type.index(), flatbuffers::GetAnyFieldI(table, field));
     } else if (type.base_type() == BaseType::String) {
-      const std::string_view text = flatbuffers::GetFieldS(table, field)->string_view();
-      const bool is_json =
-          Is(field.name(), "spec") || Is(field.name(), "data") || Is(field.name(), "metadata");
-      engine::AppendJsonString(is_json ? MaskJson(text, sensitive_) : text, out_);
+      engine::AppendJsonString(ShownText(object, field, table), out_);
     } else if (type.base_type() == BaseType::Obj) {
       Write(*schema_.objects()->Get(static_cast<unsigned>(type.index())),
             *flatbuffers::GetFieldT(table, field));
@@ -183,6 +197,7 @@ class TableWriter {
 
   const reflection::Schema& schema_;
   const SensitiveWords& sensitive_;
+  const FindPasswords& passwords_;
   std::string& out_;
 };
 
@@ -219,16 +234,18 @@ std::string TableNameOf(Tag tag) {
 }
 
 std::string TableJson(const reflection::Schema& schema, std::string_view table_name,
-                      const flatbuffers::Table& table, const SensitiveWords& sensitive) {
+                      const flatbuffers::Table& table, const SensitiveWords& sensitive,
+                      const FindPasswords& passwords) {
   const reflection::Object* object = FindTable(schema, table_name);
   ENGINE_CHECK(object != nullptr);
   std::string out;
-  TableWriter(schema, sensitive, out).Write(*object, table);
+  TableWriter(schema, sensitive, passwords, out).Write(*object, table);
   return out;
 }
 
 absl::StatusOr<std::string> RecordJson(engine::StreamId stream, const engine::Payload& payload,
-                                       const SensitiveWords& sensitive) {
+                                       const SensitiveWords& sensitive,
+                                       const FindPasswords& passwords) {
   if (stream == kAuditStream) {
     RETURN_IF_ERROR(engine::DecodeAuditEntry(payload.view()).status());
     return std::string(payload.view());
@@ -255,14 +272,16 @@ absl::StatusOr<std::string> RecordJson(engine::StreamId stream, const engine::Pa
   out += TableJson(*schema, table,
                    *flatbuffers::GetRoot<flatbuffers::Table>(
                        reinterpret_cast<const std::uint8_t*>(record.body().data())),
-                   sensitive);
+                   sensitive, passwords);
   out.push_back('}');
   return out;
 }
 
 absl::StatusOr<std::string> RowJson(const engine::Record& row, std::string_view stream_name,
-                                    const SensitiveWords& sensitive) {
-  ASSIGN_OR_RETURN(const std::string record, RecordJson(row.stream, row.payload, sensitive));
+                                    const SensitiveWords& sensitive,
+                                    const FindPasswords& passwords) {
+  ASSIGN_OR_RETURN(const std::string record,
+                   RecordJson(row.stream, row.payload, sensitive, passwords));
   std::string line = "{\"stream\":";
   engine::AppendJsonString(stream_name, line);
   line += absl::StrFormat(",\"position\":%d,\"tx\":%d,\"at\":\"%s\"", Raw(row.position),

@@ -2,12 +2,13 @@
 //
 // Made by reflection on the schemas, which are embedded in the binary, so that a new record type
 // needs no code here. Fields with the attribute `secret` are shown as "***", whatever is in them.
-// So are the labels, and the members of specs and reports, that `sensitive` names.
+// With `sensitive` words, so are the secrets in labels, specs and reports (mask.h).
 //
 // Thread-safe; never blocks.
 
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -25,6 +26,10 @@ struct Schema;
 
 namespace schemas {
 
+// Returns a mask for the passwords that the schema of a kind declares in a spec.
+using FindPasswords =
+    std::function<engine::JsonValue(std::string_view kind, std::string_view spec)>;
+
 // One line of JSON about the payload of a record of `stream`:
 //   {"type":"kill","record":{"name":"search","state":"killed","by":"ops"}}
 //   {"type":4711,"skippable":true,"bytes":25}         of a type that this binary does not know
@@ -32,20 +37,23 @@ namespace schemas {
 //
 // Fails with kDataLoss when the payload is no valid record.
 absl::StatusOr<std::string> RecordJson(engine::StreamId stream, const engine::Payload& payload,
-                                       const SensitiveWords& sensitive = {});
+                                       const SensitiveWords& sensitive = {},
+                                       const FindPasswords& passwords = {});
 
 // A row with its record, as one line without its end:
 //   {"stream":"resources","position":7,"tx":5,"at":"...","key":"...","previous":3,"flags":0,
 //    "checksum":"...","digest":"...","record":{"type":...}}
 // `key` and `previous` of keyed rows only. Fails as RecordJson does.
 absl::StatusOr<std::string> RowJson(const engine::Record& row, std::string_view stream_name,
-                                    const SensitiveWords& sensitive = {});
+                                    const SensitiveWords& sensitive = {},
+                                    const FindPasswords& passwords = {});
 
 // A table as a JSON object, its fields in the order of their numbers. Texts, tables and lists
 // that are absent are left out; bytes are shown in hexadecimal, values of enumerations by name
 // (`kKilled` as "killed"). REQUIRES: `schema` has `table_name`, and `table` is a verified one.
 std::string TableJson(const reflection::Schema& schema, std::string_view table_name,
-                      const flatbuffers::Table& table, const SensitiveWords& sensitive = {});
+                      const flatbuffers::Table& table, const SensitiveWords& sensitive = {},
+                      const FindPasswords& passwords = {});
 
 // The schema that has this table, as embedded in the binary; null when none has.
 const reflection::Schema* FindSchema(std::string_view table_name);

@@ -1,36 +1,75 @@
 #include "schemas/mask.h"
 
 #include <algorithm>
+#include <array>
+#include <iterator>
 
 #include "engine/base/guard.h"
+#include "engine/base/json/access.h"
+#include "engine/base/json/canonical.h"
 #include "engine/base/log_format.h"
 #include "engine/base/text.h"
+#include "schemas/text_mask.h"
 
 namespace schemas {
 namespace {
 
-// Takes a whole string, or one other character, off the front. REQUIRES: `json` is not empty.
-std::string_view TakeJsonToken(std::string_view& json) {
-  std::size_t end = 1;
-  if (json.front() == '"') {
-    while (end < json.size() && json[end] != '"') {
-      end += json[end] == '\\' ? 2U : 1U;
+// Calls `visit` with the key and the value of each member, or the index and each item.
+template <class Value>
+void ForEachPart(Value& value, const auto& visit) {
+  if (auto* object = value.if_object()) {
+    for (auto& member : *object) {
+      visit(std::string_view(member.key()), member.value());
     }
-    ++end;
+  } else if (auto* list = value.if_array()) {
+    for (std::size_t i = 0; i < list->size(); ++i) {
+      visit(std::to_string(i), (*list)[i]);
+    }
   }
-  const std::string_view token = json.substr(0, end);
-  json.remove_prefix(token.size());
-  return token;
 }
 
-void SkipMemberValue(std::string_view& json) {
-  int depth = 0;
-  while (!json.empty() && (depth > 0 || (json.front() != ',' && json.front() != '}'))) {
-    const char first = TakeJsonToken(json).front();
-    depth += first == '{' || first == '[' ? 1 : 0;
-    depth -= first == '}' || first == ']' ? 1 : 0;
+class SecretFinder {
+ public:
+  explicit SecretFinder(const SensitiveWords& words) : words_(words), texts_(words) {}
+
+  engine::JsonValue MaskOf(const engine::JsonValue& value, const engine::JsonValue& passwords) {
+    if (passwords.is_string()) {
+      return kHidden;
+    }
+    if (value.is_string()) {
+      const std::string shown = texts_.Text(engine::ViewOf(value));
+      return shown == engine::ViewOf(value) ? engine::JsonValue() : engine::JsonValue(shown);
+    }
+    engine::JsonObject mask;
+    ForEachPart(value, [&](std::string_view key, const engine::JsonValue& part) {
+      if (value.is_object() &&
+          GUARD_AGAINST("schemas.sensitive", IsSecretMember(value.get_object(), key, words_))) {
+        mask[key] = kHidden;
+      } else if (engine::JsonValue inner = MaskOf(part, MaskAt(passwords, key)); !inner.is_null()) {
+        mask[key] = std::move(inner);
+      }
+    });
+    return mask.empty() ? engine::JsonValue() : engine::JsonValue(std::move(mask));
   }
-}
+
+  void AddSecrets(const engine::JsonValue& value, const engine::JsonValue& mask,
+                  std::vector<std::string>& secrets) {
+    if (value.is_string() && mask.is_string()) {
+      if (mask == kHidden) {
+        secrets.emplace_back(engine::ViewOf(value));
+      }
+      std::ranges::move(texts_.SecretsIn(engine::ViewOf(value)), std::back_inserter(secrets));
+    } else if (!mask.is_null()) {
+      ForEachPart(value, [&](std::string_view key, const engine::JsonValue& part) {
+        AddSecrets(part, MaskAt(mask, key), secrets);
+      });
+    }
+  }
+
+ private:
+  const SensitiveWords& words_;
+  TextMask texts_;
+};
 
 }  // namespace
 
@@ -45,31 +84,80 @@ SensitiveWords ParseSensitiveWords(std::string_view list) {
   return words;
 }
 
+bool IsPasswordName(std::string_view name) {
+  const std::string lower = engine::LowerCase(std::string(name));
+  return lower.ends_with("_pass") || lower.ends_with("-pass") ||
+         std::ranges::any_of(
+             std::array{"password", "passwd", "passphrase", "pwd"},
+             [&](const char* word) { return lower.find(word) != std::string::npos; });
+}
+
 bool IsSensitive(std::string_view name, const SensitiveWords& words) {
   static const SensitiveWords keys = ParseSensitiveWords(
       "apikey,privatekey,accesskey,accountkey,sshkey,signingkey,encryptionkey,"
-      "passphrase,kubeconfig");
+      "passphrase,kubeconfig,credential");
   if (words.empty()) {
     return false;
   }
   std::string joined(name);
   std::erase_if(joined, [](char c) { return c == '_' || c == '-'; });
-  return engine::ContainsWord(name, words) ||
+  return engine::ContainsWord(name, words) || IsPasswordName(name) ||
          GUARD_AGAINST("schemas.key-names", engine::ContainsWord(joined, keys));
 }
 
-std::string MaskJson(std::string_view json, const SensitiveWords& words) {
-  std::string masked;
-  masked.reserve(json.size());
-  while (!json.empty()) {
-    const std::string_view token = TakeJsonToken(json);
-    masked += token;
-    if (json.starts_with(':') && GUARD_AGAINST("schemas.sensitive", IsSensitive(token, words))) {
-      SkipMemberValue(json);
-      masked.append(":").append(kMaskedValue);
-    }
+bool IsSecretMember(const engine::JsonObject& object, std::string_view key,
+                    const SensitiveWords& words) {
+  return IsSensitive(key, words) ||
+         (key == "value" && (IsSensitive(engine::TextIn(object, "name"), words) ||
+                             IsSensitive(engine::TextIn(object, "key"), words)));
+}
+
+engine::JsonValue MaskOf(const engine::JsonValue& value, const SensitiveWords& words,
+                         const engine::JsonValue& passwords) {
+  return words.empty() ? engine::JsonValue() : SecretFinder(words).MaskOf(value, passwords);
+}
+
+const engine::JsonValue& MaskAt(const engine::JsonValue& mask, std::string_view key) {
+  static const engine::JsonValue none;
+  if (!mask.is_object()) {
+    return mask;
   }
-  return masked;
+  const engine::JsonValue* inner = mask.get_object().if_contains(key);
+  return inner == nullptr ? none : *inner;
+}
+
+engine::JsonValue Masked(engine::JsonValue value, const engine::JsonValue& mask) {
+  if (mask.is_string()) {
+    return mask;
+  }
+  if (mask.is_object()) {
+    ForEachPart(value, [&](std::string_view key, engine::JsonValue& part) {
+      part = Masked(std::move(part), MaskAt(mask, key));
+    });
+  }
+  return value;
+}
+
+std::vector<std::string> SecretsIn(const engine::JsonValue& value, const SensitiveWords& words,
+                                   const engine::JsonValue& passwords) {
+  std::vector<std::string> secrets;
+  SecretFinder(words).AddSecrets(value, MaskOf(value, words, passwords), secrets);
+  return secrets;
+}
+
+std::string MaskJson(std::string_view json, const SensitiveWords& words,
+                     const engine::JsonValue& passwords) {
+  if (words.empty() || json.empty()) {
+    return std::string(json);
+  }
+  engine::JsonParse parsed =
+      engine::ParseJson(json, engine::JsonNumbers::kExact, /*allow_nul=*/true);
+  if (!parsed.value) {
+    return engine::CanonicalJson(kHidden);
+  }
+  const engine::JsonValue mask = MaskOf(*parsed.value, words, passwords);
+  return mask.is_null() ? std::string(json)
+                        : engine::CanonicalJson(Masked(*std::move(parsed.value), mask));
 }
 
 }  // namespace schemas

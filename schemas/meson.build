@@ -36,9 +36,10 @@ embedded_schemas = custom_target('embedded_schemas.h',
   command: [python, embed, '@OUTPUT@', 'schemas', '@INPUT@'])
 
 schemas_lib = static_library('schemas',
-  files('codec.cc', 'host_renewal.cc', 'json.cc', 'mask.cc', 'renewal.cc'),
+  files('codec.cc', 'host_renewal.cc', 'json.cc', 'mask.cc', 'renewal.cc', 'text_mask.cc'),
   schema_headers, embedded_schemas,
-  include_directories: root_inc, dependencies: [pch_dep, engine_dep, flatbuffers_dep])
+  include_directories: root_inc, dependencies: [pch_dep, engine_dep, flatbuffers_dep, json_dep,
+                                                re2_dep])
 schemas_dep = declare_dependency(link_with: schemas_lib, sources: schema_headers,
   include_directories: root_inc, dependencies: [engine_dep, flatbuffers_dep])
 

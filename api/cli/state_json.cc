@@ -40,27 +40,30 @@ std::string Json(const projections::KillList& list) {
   return out + "]}";
 }
 
-std::string Json(const projections::ResourcesImage& image) {
+std::string Json(const projections::ResourcesImage& image,
+                 const schemas::SensitiveWords& sensitive) {
   const projections::Registry registry = projections::Registry::Stock();
   std::string out = "[";
   const char* separator = "";
   for (const projections::ResourceEntry* entry : image) {
-    out += separator;
-    projections::AppendResourceState(entry->table(), registry, out);
+    std::string resource;
+    projections::AppendResourceState(entry->table(), registry, resource);
+    out += separator + schemas::MaskJson(resource, sensitive);
     separator = ",";
   }
   return out + "]";
 }
 
-std::string Json(const projections::StatusesImage& image) {
+std::string Json(const projections::StatusesImage& image,
+                 const schemas::SensitiveWords& sensitive) {
   std::string out = "{\"conditions\":[";
   const char* separator = "{\"resource_id\":";
   for (const projections::StatusEntry* entry : image.AllConditions()) {
     out += separator;
     engine::AppendJsonString(entry->resource_id(), out);
-    out += ",\"conditions\":";
-    projections::AppendConditions(entry->table(), out);
-    out += "}";
+    std::string conditions;
+    projections::AppendConditions(entry->table(), conditions);
+    out += ",\"conditions\":" + schemas::MaskJson(conditions, sensitive) + "}";
     separator = ",{\"resource_id\":";
   }
   out += "],\"reports\":[";
@@ -68,16 +71,16 @@ std::string Json(const projections::StatusesImage& image) {
   for (const projections::ReportEntry* entry : image.AllReports()) {
     out += separator;
     engine::AppendJsonString(entry->resource_id(), out);
-    out += ",\"report\":";
-    projections::AppendReportDocument(entry->table(), out);
-    out += "}";
+    std::string report;
+    projections::AppendReportDocument(entry->table(), report);
+    out += ",\"report\":" + schemas::MaskJson(report, sensitive) + "}";
     separator = ",{\"resource_id\":";
   }
   return out + "]}";
 }
 
 // Returns an empty text for a stream that has no form of its own.
-std::string ImageJson(const engine::StreamView& stream) {
+std::string ImageJson(const engine::StreamView& stream, const schemas::SensitiveWords& sensitive) {
   if (const auto* trail = dynamic_cast<const projections::AuditTrail*>(stream.image.get())) {
     return Json(*trail);
   }
@@ -85,10 +88,10 @@ std::string ImageJson(const engine::StreamView& stream) {
     return Json(*list);
   }
   if (const auto* image = dynamic_cast<const projections::ResourcesImage*>(stream.image.get())) {
-    return Json(*image);
+    return Json(*image, sensitive);
   }
   if (const auto* image = dynamic_cast<const projections::StatusesImage*>(stream.image.get())) {
-    return Json(*image);
+    return Json(*image, sensitive);
   }
   return "";
 }
@@ -123,11 +126,11 @@ absl::StatusOr<std::string> KeyedJson(engine::Journal& journal, const engine::St
 
 absl::StatusOr<std::string> StateJson(engine::Journal& journal, const engine::StreamView& stream,
                                       const schemas::SensitiveWords& sensitive) {
-  const std::string image = ImageJson(stream);
+  std::string image = ImageJson(stream, sensitive);
   if (image.empty()) {
     return KeyedJson(journal, stream, sensitive);
   }
-  return schemas::MaskJson(image, sensitive);
+  return image;
 }
 
 }  // namespace api::cli

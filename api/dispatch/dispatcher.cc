@@ -9,6 +9,7 @@
 #include "api/dispatch/intent.h"
 #include "api/dispatch/job.h"
 #include "api/dispatch/kind_catalog.h"
+#include "api/dispatch/masked_answers.h"
 #include "api/dispatch/pending_writes.h"
 #include "api/http/gzip.h"
 #include "api/http/trace.h"
@@ -188,6 +189,9 @@ void Dispatcher::Start(const JobPtr& job) {
     if (IsDryRun(request)) {
       job->responder = WithHeader(kDryRunHeader, "true", std::move(job->responder));
     }
+  }
+  if (kinds_ != nullptr && WantsMasks(route.access, request)) {
+    job->responder = WithMasks(job->call, workers_, *kinds_, post_, std::move(job->responder));
   }
   if (const auto* immediate = std::get_if<Immediate>(&route.action)) {
     if (GUARD("cursor.gated", job->confirmed == nullptr)) {
@@ -413,7 +417,7 @@ void Dispatcher::Respond(const JobPtr& job) {
   if (job->stale_for) {
     response.With("X-Halo-Stale", std::to_string(job->stale_for->count()));
   }
-  if (is_on_worker) {
+  if (is_on_worker && !WantsMasks(job->route->access, job->request())) {
     CompressFor(job->request(), response);
   }
   job->responder.Answer(std::move(response));

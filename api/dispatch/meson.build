@@ -6,7 +6,7 @@ dispatch_lib = static_library('dispatch', files('answer_compression.cc', 'catch_
         'mutation.cc', 'parameters.cc', 'past.cc', 'readiness.cc', 'recent.cc', 'seal.cc',
         'store.cc', 'store_identity.cc', 'store_response.cc', 'workers.cc'),
   files('authorization.cc', 'client_lease.cc', 'kind_catalog.cc', 'pending_writes.cc',
-        'parking.cc', 'places.cc', 'visibility.cc'),
+        'masked_answers.cc', 'parking.cc', 'places.cc', 'visibility.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc, link_with: version_lib,
   dependencies: [pch_dep, store_dep, http_dep, identity_dep, lz4_dep, projections_dep,

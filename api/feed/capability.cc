@@ -19,10 +19,10 @@ void FeedCapability::Install(Host& host) const {
             .is_stream = true},
        KnownParameters{.single = {"cursor", "kind", "search"}, .lists = {"streams"}}},
       {Method::kGet, "/api/v1/streams/{name}/records", Access::kAdmin,
-       Read{bind_front(ListRecords, ref(host.store.journal()))},
+       Read{bind_front(ListRecords, ref(host.store.journal()), &host.kinds)},
        KnownParameters{.single = {"from", "limit", "show_secrets", "below_floor"}}},
       {Method::kGet, "/api/v1/transactions/{tx}", Access::kAdmin,
-       Read{bind_front(ShowTransaction, ref(host.store.journal()))}},
+       Read{bind_front(ShowTransaction, ref(host.store.journal()), &host.kinds)}},
   });
   host.metrics.emplace_back([&feed](Samples& samples) {
     const Feed::Counters& counters = feed.counters();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "api/dispatch/admission.h"
+#include "api/dispatch/kind_catalog.h"
 #include "api/dispatch/route.h"
 #include "api/feed/feed.h"
 #include "api/feed/watch_filter.h"
@@ -15,13 +16,15 @@ std::optional<Response> CheckWatch(Feed& feed, const Call& call);
 ReadAnswer StartWatch(Feed& feed, FilterThread& filters, const Admission& admission,
                       const Call& call, const LatestView& view);
 // records.cc
-ReadAnswer ListRecords(engine::Journal& journal, const Call& call, const LatestView& view);
-// The words that mark a label or a member of a spec as a secret.
-schemas::SensitiveWords MaskedWords();
+// In these three, `kinds` says which fields of specs are passwords. It may be null.
+ReadAnswer ListRecords(engine::Journal& journal, const KindCatalog* kinds, const Call& call,
+                       const LatestView& view);
 // Returns the row as JSON. Fails with kDataLoss if it is damaged.
 absl::StatusOr<std::string> ShownRecord(const engine::Record& row, const std::string& stream,
-                                        const schemas::SensitiveWords& sensitive);
+                                        const schemas::SensitiveWords& sensitive,
+                                        const KindCatalog* kinds);
 // transaction.cc
-ReadAnswer ShowTransaction(engine::Journal& journal, const Call& call, const LatestView& view);
+ReadAnswer ShowTransaction(engine::Journal& journal, const KindCatalog* kinds, const Call& call,
+                           const LatestView& view);
 
 }  // namespace api

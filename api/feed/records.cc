@@ -12,11 +12,12 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json.h"
+#include "api/dispatch/masked_answers.h"
 #include "api/dispatch/parameters.h"
 #include "api/feed/handlers.h"
 #include "api/http/problem.h"
+#include "api/spec_schema/passwords.h"
 #include "engine/base/guard.h"
-#include "engine/base/log_format.h"
 #include "engine/base/status_macros.h"
 #include "schemas/json.h"
 
@@ -33,6 +34,7 @@ struct Query {
   std::uint64_t from = 0;  // 0: where the history begins.
   std::uint64_t limit = kDefaultLimit;
   schemas::SensitiveWords sensitive = {};
+  const KindCatalog* kinds = nullptr;
   bool below_floor = false;  // The caller accepts the gaps that compaction has left.
 };
 
@@ -102,7 +104,8 @@ absl::StatusOr<Page> ReadPage(engine::Journal& journal, const Query& query,
     if (bytes > kPageBytes) {
       break;
     }
-    ASSIGN_OR_RETURN(std::string record, ShownRecord(row, query.stream.name, query.sensitive));
+    ASSIGN_OR_RETURN(std::string record,
+                     ShownRecord(row, query.stream.name, query.sensitive, query.kinds));
     bytes += record.size();
     page.records.push_back(std::move(record));
     page.next = engine::Raw(row.position) + 1;
@@ -145,26 +148,29 @@ Response AnswerRecords(const Request& request, const Query& query, engine::Journ
 
 }  // namespace
 
-schemas::SensitiveWords MaskedWords() {
-  const auto logged = engine::MaskedLogFields();
-  return logged.empty() ? schemas::ParseSensitiveWords(engine::kDefaultMaskedFields)
-                        : schemas::SensitiveWords(logged.begin(), logged.end());
-}
-
 absl::StatusOr<std::string> ShownRecord(const engine::Record& row, const std::string& stream,
-                                        const schemas::SensitiveWords& sensitive) {
+                                        const schemas::SensitiveWords& sensitive,
+                                        const KindCatalog* kinds) {
   if (!GUARD("records.row", row.checksum == engine::RowChecksum(row))) {
     return absl::DataLossError(
         absl::StrFormat("stream %s position %d is damaged", stream, engine::Raw(row.position)));
   }
-  return schemas::RowJson(row, stream, sensitive);
+  const auto passwords = [&](std::string_view kind, std::string_view spec) {
+    const auto schema =
+        kinds == nullptr || sensitive.empty() ? nullptr : kinds->Newest()->schemas.Find(kind);
+    return schema == nullptr ? JsonValue()
+                             : PasswordsIn(schema.get(), ParseJson(spec).value.value_or(nullptr));
+  };
+  return schemas::RowJson(row, stream, sensitive, passwords);
 }
 
-ReadAnswer ListRecords(engine::Journal& journal, const Call& call, const LatestView& /*view*/) {
+ReadAnswer ListRecords(engine::Journal& journal, const KindCatalog* kinds, const Call& call,
+                       const LatestView& /*view*/) {
   auto query = ParseQuery(*call.request, journal.catalogue());
   if (auto* refusal = std::get_if<Response>(&query)) {
     return std::move(*refusal);
   }
+  std::get<Query>(query).kinds = kinds;
   return [&journal, request = call.request, query = std::get<Query>(std::move(query))](
              const auto& /*gone*/) { return AnswerRecords(*request, query, journal); };
 }

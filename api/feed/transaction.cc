@@ -10,6 +10,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json.h"
+#include "api/dispatch/masked_answers.h"
 #include "api/dispatch/store_response.h"
 #include "api/feed/handlers.h"
 #include "engine/base/guard.h"
@@ -24,8 +25,9 @@ constexpr std::size_t kShownBytesOfStream = std::size_t{1} << 20;
 
 class TransactionReader {
  public:
-  TransactionReader(engine::Journal& journal, engine::Tx tx, engine::Deadline deadline)
-      : journal_(journal), tx_(tx), deadline_(deadline) {}
+  TransactionReader(engine::Journal& journal, const KindCatalog* kinds, engine::Tx tx,
+                    engine::Deadline deadline)
+      : journal_(journal), kinds_(kinds), tx_(tx), deadline_(deadline) {}
 
   // Fails with kNotFound if the journal ends before the transaction, and as the journal does.
   absl::Status Write(JsonWriter& json) {
@@ -99,7 +101,7 @@ class TransactionReader {
     };
     for (; is_its_own() && row - rows.begin() < kShownRowsOfStream && bytes < kShownBytesOfStream;
          ++row) {
-      ASSIGN_OR_RETURN(const std::string record, ShownRecord(*row, spec.name, sensitive_));
+      ASSIGN_OR_RETURN(const std::string record, ShownRecord(*row, spec.name, sensitive_, kinds_));
       bytes += record.size();
       json.Raw(record);
     }
@@ -112,6 +114,7 @@ class TransactionReader {
   }
 
   engine::Journal& journal_;
+  const KindCatalog* const kinds_;
   const engine::Tx tx_;
   const engine::Deadline deadline_;
   const schemas::SensitiveWords sensitive_ =
@@ -121,18 +124,19 @@ class TransactionReader {
 
 }  // namespace
 
-ReadAnswer ShowTransaction(engine::Journal& journal, const Call& call, const LatestView& /*view*/) {
+ReadAnswer ShowTransaction(engine::Journal& journal, const KindCatalog* kinds, const Call& call,
+                           const LatestView& /*view*/) {
   const std::string_view text = call.request->PathParameter("tx");
   std::uint64_t tx = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), tx);
   if (error != std::errc() || end != text.data() + text.size() || tx == 0) {
     return ControlError(400, "a transaction is a number of 1 or more");
   }
-  return [&journal, request = call.request, tx](const auto& /*gone*/) {
+  return [&journal, kinds, request = call.request, tx](const auto& /*gone*/) {
     Response response;
     JsonWriter json(response.body);
     const absl::Status status =
-        TransactionReader(journal, engine::Tx{tx}, request->deadline()).Write(json);
+        TransactionReader(journal, kinds, engine::Tx{tx}, request->deadline()).Write(json);
     if (absl::IsNotFound(status)) {
       return ControlError(404, absl::StrFormat("there is no transaction %d yet", tx));
     }

@@ -130,7 +130,9 @@ absl::Status ReadTexts(const JsonObject& schema, const SchemaPlace& place,
       return Wrong(place, "format must be a string");
     }
     rules.format = options.formats ? FormatOf(ViewOf(*format)) : Format::kAny;
-    rules.kubernetes_format = options.rules ? FindKubernetesFormat(ViewOf(*format)) : nullptr;
+    // A password passes every check, and is masked with or without rules.
+    const bool applies = options.rules || ViewOf(*format) == "password";
+    rules.kubernetes_format = applies ? FindKubernetesFormat(ViewOf(*format)) : nullptr;
   }
   return absl::OkStatus();
 }

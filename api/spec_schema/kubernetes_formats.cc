@@ -114,6 +114,7 @@ constexpr auto kKubernetesFormats = std::to_array<KubernetesFormat>({
     {"k8s-long-name", IsLongNameText},
     {"k8s-short-name", Spells<R"([a-z\d]([a-z\d-]{0,61}[a-z\d])?)">},
     {"mac", IsMacText},
+    {"password", [](const std::string& /*text*/) { return true; }},
     {"rgbcolor"},
     {"ssn"},
     {"uri", cel::IsRequestUri},

@@ -15,9 +15,9 @@
 #include <unistd.h>
 
 #include "api/cli/adapter/program.h"
+#include "api/cli/adapter/run_secrets.h"
 #include "api/cli/adapter/session.h"
 #include "api/cli/commands.h"
-#include "api/cli/resources/masking.h"
 #include "api/cli/terminal.h"
 #include "api/common/not_yet.h"
 #include "engine/base/deadline.h"
@@ -78,15 +78,11 @@ struct Capture {
 
 // Returns the end of what a command wrote, for a message.
 std::string MaskedEndOf(const std::string& written) {
-  const schemas::SensitiveWords words = MaskFlags().words();
   const auto end_of = [](const std::string& text) {
     return text.substr(text.size() - std::min(text.size(), kReportedBytes));
   };
-  const JsonParse json = ParseJson(written, JsonNumbers::kExact);
-  const std::string text =
-      json.ok() ? CanonicalJson(resources::Masked(*json.value, words)) : written;
   const std::string masked =
-      resources::MaskedText(GUARD("adapter.cut-password", false) ? end_of(text) : text, words);
+      MaskedOutput(GUARD("adapter.cut-password", false) ? end_of(written) : written, {});
   return PrintableLines(engine::Trim(end_of(masked), " \t\r\n"));
 }
 

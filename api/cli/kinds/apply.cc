@@ -86,13 +86,31 @@ class KindApplier {
       WarnOfEffects(kind);
     }
     RETURN_IF_ERROR(AskAboutEffects());
+    absl::Status verdict = flags_.is_dry_run ? CheckStoredResourcesFit() : absl::OkStatus();
     while (!pending_.empty()) {
       RETURN_IF_ERROR(ApplyNext());
     }
-    return absl::OkStatus();
+    return verdict;
   }
 
  private:
+  // A pipeline can use the dry run as its gate, so it passes only if every resource was checked.
+  absl::Status CheckStoredResourcesFit() const {
+    std::vector<std::string> faults;
+    for (const WantedKind& kind : pending_) {
+      if (TextAt(kind.preview, "result") == "unchanged") {
+        continue;
+      }
+      if (NumberAt(kind.preview, "refused.total") > 0) {
+        faults.push_back("the schema of " + Printable(kind.name) + " refuses stored resources");
+      } else if (NumberAt(kind.preview, "refused.unchecked") > 0) {
+        faults.push_back("not all resources of " + Printable(kind.name) + " were checked");
+      }
+    }
+    return faults.empty() ? absl::OkStatus()
+                          : absl::FailedPreconditionError(JoinTexts(faults, "; "));
+  }
+
   absl::Status Add(Document document) {
     if (!ValueAt(document.value, "apiVersion").is_null()) {
       if (ValueAt(document.value, "items").is_array()) {

@@ -50,6 +50,9 @@ absl::StatusOr<Selector> SelectorToPrune(const ApplyFlags& flags) {
     return absl::InvalidArgumentError(flags.prunes ? "--prune needs a selector, as in -l repo=fleet"
                                                    : "-l needs --prune");
   }
+  if (flags.takes_over && !flags.prunes) {
+    return absl::InvalidArgumentError("--take-over needs --prune");
+  }
   if (!flags.prunes) {
     return Selector();
   }
@@ -75,15 +78,20 @@ class Applier {
 
   // Checks all that can be known without a write. It must come first.
   absl::Status Prepare(Access access) {
-    ASSIGN_OR_RETURN(const Selector selector, SelectorToPrune(flags_));
+    ASSIGN_OR_RETURN(selector_, SelectorToPrune(flags_));
     ASSIGN_OR_RETURN(auto documents,
                      ReadDocuments(flags_.files, flags_.is_recursive,
                                    flags_.prunes ? Content::kAllResources : Content::kResources));
     RETURN_IF_ERROR(client_.Open(flags_));
     ASSIGN_OR_RETURN(nodes_, plan_.Make(std::move(documents)));
     RETURN_IF_ERROR(CheckTenants(client_, nodes_, access));
+    for (const Node* node : nodes_) {
+      if (const absl::Status own = CheckIsOwn(*node); !own.ok()) {
+        return node->Refuse(own);
+      }
+    }
     RETURN_IF_ERROR(rehearsal_.Run(nodes_, access));
-    return flags_.prunes ? pruner_.Find(selector, access) : absl::OkStatus();
+    return flags_.prunes ? pruner_.Find(selector_, access) : absl::OkStatus();
   }
 
   absl::Status Apply() {
@@ -117,7 +125,6 @@ class Applier {
 
   // Returns whether there are any.
   absl::StatusOr<bool> PrintDifferences() {
-    const auto words = format_ == Format::kJson ? schemas::SensitiveWords() : flags_.mask.words();
     bool differs = false;
     for (const Node* node : nodes_) {
       JsonObject before = WritablePart(node->live);
@@ -126,7 +133,8 @@ class Applier {
         before["delete_after"] = ValueAt(node->live, "delete_after");
         result = "would be restored";
       }
-      const JsonArray differences = DifferencesOf(before, defaults_.Expected(*node), words);
+      const JsonArray differences = MaskedDifferences(client_, node->kind->kind, before,
+                                                      defaults_.Expected(*node), flags_.mask);
       if (!IsDeleting(node->document->value) && (node->live.is_null() || !differences.empty())) {
         PrintPrediction(*node, result, differences);
         differs = true;
@@ -141,6 +149,24 @@ class Applier {
   }
 
  private:
+  // Two repositories may use one name. The one that took the resource would later prune it.
+  absl::Status CheckIsOwn(const Node& node) const {
+    if (flags_.takes_over || IsDeleting(node.document->value)) {
+      return absl::OkStatus();
+    }
+    const JsonObject& labels = MapAt(node.live, "labels");
+    for (const std::string& key : selector_.KeysWithOtherValues(labels)) {
+      const JsonValue* wanted = MapAt(node.document->value, "labels").if_contains(key);
+      if (wanted == nullptr || *wanted != labels.at(key)) {
+        return absl::FailedPreconditionError(absl::StrFormat(
+            "it has the label %s=%s, so other files manage it; choose another name, or give "
+            "--take-over",
+            key, Printable(TextIn(labels, key))));
+      }
+    }
+    return absl::OkStatus();
+  }
+
   void PrintPrediction(const Node& node, const std::string& result,
                        const JsonArray& differences = {}) {
     if (format_ == Format::kJson) {
@@ -251,6 +277,7 @@ class Applier {
     if (!restores && defaults_.IsUnchanged(node)) {
       return ResultOfChange(is_restored, false);
     }
+    RETURN_IF_ERROR(CheckIsOwn(node));
     RETURN_IF_ERROR(rehearsal_.CheckUnchanged(node));
     absl::StatusOr<Reply> written =
         restores ? client_.Change("POST", "resources/" + PercentEncode(node.id()) + "/restore",
@@ -274,6 +301,7 @@ class Applier {
   std::ostream& out_;
   ResourceClient client_;
   Plan plan_{client_, Plan::Purpose::kApply};
+  Selector selector_;  // It is empty without --prune.
   std::vector<Node*> nodes_;
   SpecDefaults defaults_{client_};
   Rehearsal rehearsal_{client_, plan_, defaults_, flags_};

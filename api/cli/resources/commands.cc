@@ -103,8 +103,9 @@ void AddWait(Command& halo) {
   Command& command = halo.AddCommand("wait", "wait for a condition of resources, or their removal",
                                      "halo wait cluster prod --for Reconciled --timeout 10m");
   WaitFlags& flags = BindToResources(command, Wait);
-  AddNameOptions(command, flags, true, "names, ids or unique prefixes; by default all");
+  AddNameOptions(command, flags, false, "names, ids or unique prefixes; by default all");
   AddFilterOptions(command, flags);
+  AddFileOptions(command, flags, false);
   command.Add("--for", &flags.goal, "CONDITION, CONDITION=False or delete", {.required = true});
   command.Add("--timeout", &flags.timeout, "how long to wait; 0 checks once",
               {.shows_default = true});
@@ -116,6 +117,7 @@ ApplyFlags& BindToFiles(Command& command, CommandFunction<ApplyFlags> function) 
   AddFileOptions(command, flags, true);
   command.Add("--prune", &flags.prunes, "also delete what matches -l and is in no file");
   command.Add("-l,--selector", &flags.selector, "the labels of what to prune, such as repo=fleet");
+  command.Add("--take-over", &flags.takes_over, "replace another value of a label that -l names");
   AddMaskFlags(command, flags.mask);
   return flags;
 }
@@ -150,6 +152,14 @@ void AddFileOptions(Command& command, FileFlags& flags, bool is_required) {
               "a YAML or JSON file, a folder, or - for standard input",
               {.required = is_required, .value_name = "FILE"});
   command.Add("-R,--recursive", &flags.is_recursive, "read the folders within a folder too");
+}
+
+absl::Status CheckNamesOrFiles(const TargetFlags& names, const FileFlags& files) {
+  const bool has_target = !names.kind.empty() || names.owner || names.selector || names.search;
+  return has_target == files.files.empty()
+             ? absl::OkStatus()
+             : absl::InvalidArgumentError(
+                   "give either a kind with names, -l or --search, or -f FILE");
 }
 
 }  // namespace resources

@@ -24,8 +24,12 @@ struct FileFlags {
 };
 void AddFileOptions(Command& command, FileFlags& flags, bool is_required);
 
+// Fails with kInvalidArgument unless exactly one of the two names the resources.
+absl::Status CheckNamesOrFiles(const TargetFlags& names, const FileFlags& files);
+
 struct ApplyFlags : ClientFlags, FileFlags {
   bool prunes = false;
+  bool takes_over = false;
   std::optional<std::string> selector;
   bool is_dry_run = false;
 };
@@ -64,7 +68,7 @@ struct UndoFlags : ClientFlags, ConsentFlags {
 };
 absl::Status Undo(const UndoFlags& flags, Format format, std::ostream& out);
 
-struct WaitFlags : TargetFlags {
+struct WaitFlags : TargetFlags, FileFlags {
   std::string goal;
   std::string timeout = "30s";
 };

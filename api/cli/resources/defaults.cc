@@ -17,7 +17,7 @@ JsonObject SpecDefaults::Expected(const Node& node) {
   if (node.live.is_null() || JsonEquals(spec, ValueAt(node.live, "spec"))) {
     return wanted;
   }
-  if (const KnownSchema& schema = SchemaOf(*node.kind); !schema) {
+  if (const KnownSchema& schema = client_.SchemaOf(*node.kind); !schema) {
     FillByDryRun(node, spec);
   } else if (*schema != nullptr && (*schema)->has_rules()) {
     if (!(*schema)->ApplyDefaults(spec).ok()) {
@@ -41,7 +41,7 @@ bool SpecDefaults::IsUnchanged(const Node& node) {
 }
 
 absl::Status SpecDefaults::CheckFieldsAreListed(const Node& node) {
-  const auto schema = SchemaOf(*node.kind).value_or(nullptr);
+  const auto schema = client_.SchemaOf(*node.kind).value_or(nullptr);
   if (schema == nullptr) {
     return absl::OkStatus();
   }
@@ -54,7 +54,7 @@ absl::Status SpecDefaults::CheckFieldsAreListed(const Node& node) {
 }
 
 absl::Status SpecDefaults::Validate(const Node& node) {
-  const auto schema = SchemaOf(*node.kind).value_or(nullptr);
+  const auto schema = client_.SchemaOf(*node.kind).value_or(nullptr);
   const JsonValue& stored = ValueAt(node.live, "spec");
   JsonValue spec = Expected(node).at("spec");
   if (schema == nullptr || JsonEquals(spec, stored)) {
@@ -71,21 +71,6 @@ absl::Status SpecDefaults::Validate(const Node& node) {
   return messages.empty() ? absl::OkStatus()
                           : absl::FailedPreconditionError("the spec does not match the schema: " +
                                                           JoinTexts(messages, "; "));
-}
-
-const SpecDefaults::KnownSchema& SpecDefaults::SchemaOf(const Kind& kind) {
-  const auto [known, is_new] = schemas_.try_emplace(&kind);
-  const JsonValue definition = is_new ? client_.DefinitionOf(kind) : JsonValue();
-  if (ValueAt(definition, "schema").is_object()) {
-    if (auto schema =
-            SpecSchema::Compile(ValueAt(definition, "schema"), FlagAt(definition, "schema_rules"));
-        schema.ok()) {
-      known->second = *std::move(schema);
-    }
-  } else if (!definition.is_null()) {
-    known->second.emplace();
-  }
-  return known->second;
 }
 
 // It asks only if the live spec has no other value in any wanted field.

@@ -6,7 +6,6 @@
 #pragma once
 
 #include "api/cli/resources/plan.h"
-#include "api/spec_schema/spec_schema.h"
 
 namespace api::cli::resources {
 
@@ -25,14 +24,9 @@ class SpecDefaults {
   absl::Status Validate(const Node& node);
 
  private:
-  // It is empty if the schema is unknown, and null if the kind has none.
-  using KnownSchema = std::optional<std::shared_ptr<const SpecSchema>>;
-
-  const KnownSchema& SchemaOf(const Kind& kind);
   void FillByDryRun(const Node& node, JsonValue& spec);
 
   ResourceClient& client_;
-  std::map<const Kind*, KnownSchema> schemas_;
 };
 
 }  // namespace api::cli::resources

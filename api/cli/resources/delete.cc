@@ -129,11 +129,7 @@ absl::Status CheckDeleteFlags(const DeleteFlags& flags) {
   if (!engine::IsUtf8(flags.reason) || engine::CountCharacters(flags.reason) > 1024) {
     return absl::InvalidArgumentError("--reason must be UTF-8 of at most 1,024 characters");
   }
-  const bool has_target = !flags.kind.empty() || flags.owner || flags.selector || flags.search;
-  if (has_target != flags.files.empty()) {
-    return absl::InvalidArgumentError("give either a kind with names, -l or --search, or -f FILE");
-  }
-  return absl::OkStatus();
+  return CheckNamesOrFiles(flags, flags);
 }
 
 }  // namespace

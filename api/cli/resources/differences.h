@@ -1,19 +1,29 @@
-// Compares two JSON values field by field. Thread-safe; never blocks.
+// Compares two JSON values field by field. Thread-safe. Only MaskOfResource and
+// MaskedDifferences block, while they read a kind's schema.
 
 #pragma once
 
 #include <ostream>
 
-#include "api/common/json.h"
-#include "schemas/mask.h"
+#include "api/cli/resources/resource_client.h"
 
 namespace api::cli::resources {
 
 // Returns an object for each field that differs, sorted by `path`. It has `before` and `after`
 // unless the field is absent there. Lists of different lengths are one field.
-// With `words`, the values are masked after they were compared.
-JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after,
-                        const schemas::SensitiveWords& words = {});
+JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after);
+
+// Returns the mask (schemas/mask.h) of a resource of this kind, or of its WritablePart.
+JsonValue MaskOfResource(ResourceClient& client, std::string_view kind, const JsonValue& resource,
+                         const MaskFlags& flags);
+
+// Compares two states of a resource, and then masks the values. A difference has `hidden` if its
+// values look the same afterwards.
+JsonArray MaskedDifferences(ResourceClient& client, std::string_view kind, const JsonValue& before,
+                            const JsonValue& after, const MaskFlags& flags);
+
+// Returns the words that follow a difference if it is `hidden`, or else nothing.
+const char* HiddenNote(const JsonValue& difference);
 
 // Returns `before` or `after` of a difference as printable JSON, or nothing if it is absent.
 std::string SideOf(const JsonValue& difference, std::string_view side);

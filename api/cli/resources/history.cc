@@ -18,10 +18,11 @@ namespace {
 
 constexpr std::size_t kChangesShown = 3;
 
-void PrintHistory(const JsonValue& history, const MaskFlags& mask, std::ostream& out) {
+void PrintHistory(ResourceClient& client, const JsonValue& history, const MaskFlags& mask,
+                  std::ostream& out) {
   JsonArray items = ListAt(history, "items");
   for (std::size_t i = 0; i < items.size(); ++i) {
-    const std::string summary = SummaryOf(items, i, mask);
+    const std::string summary = SummaryOf(client, items, i, mask);
     const std::string reason = TextOr(items[i], "reason", TextAt(items[i], "removal.reason"));
     JsonObject& item = items[i].as_object();
     item["summary"] =
@@ -64,7 +65,8 @@ absl::StatusOr<JsonValue> ReadHistory(ResourceClient& client, const std::string&
   }
 }
 
-std::string SummaryOf(const JsonArray& items, std::size_t index, const MaskFlags& mask) {
+std::string SummaryOf(ResourceClient& client, const JsonArray& items, std::size_t index,
+                      const MaskFlags& mask) {
   const JsonValue& item = items[index];
   if (TextAt(item, "action") == "remove") {
     return TextAt(item, "removal.cause");
@@ -78,16 +80,16 @@ std::string SummaryOf(const JsonArray& items, std::size_t index, const MaskFlags
   if (index + 1 == items.size() || ValueAt(items[index + 1], "resource").is_null()) {
     return JoinTexts(parts);
   }
-  const JsonArray differences =
-      DifferencesOf(WritablePart(ValueAt(items[index + 1], "resource")),
-                    WritablePart(ValueAt(item, "resource")), mask.words());
+  const JsonArray differences = MaskedDifferences(
+      client, TextAt(item, "resource.kind"), WritablePart(ValueAt(items[index + 1], "resource")),
+      WritablePart(ValueAt(item, "resource")), mask);
   for (std::size_t i = 0; i < std::min(differences.size(), kChangesShown); ++i) {
     const auto side = [&](const char* name) {
       const std::string value = SideOf(differences[i], name);
       return value.empty() ? "none" : ShortenedToBytes(value, 40);
     };
-    parts.push_back(absl::StrFormat("%s: %s -> %s", TextAt(differences[i], "path"), side("before"),
-                                    side("after")));
+    parts.push_back(absl::StrFormat("%s: %s -> %s%s", TextAt(differences[i], "path"),
+                                    side("before"), side("after"), HiddenNote(differences[i])));
   }
   if (differences.size() > kChangesShown) {
     parts.push_back(absl::StrFormat("%d more", differences.size() - kChangesShown));
@@ -120,7 +122,7 @@ absl::Status History(const TargetFlags& flags, Format format, std::ostream& out)
   if (format == Format::kJson) {
     PrintJsonLine(history, out);
   } else {
-    PrintHistory(history, flags.mask, out);
+    PrintHistory(client, history, flags.mask, out);
   }
   return Flush(out);
 }

@@ -13,6 +13,7 @@ absl::StatusOr<JsonValue> ReadHistory(ResourceClient& client, const std::string&
                                       const std::function<bool(const JsonValue&)>& is_last = {});
 
 // Says in one line how the item at `index` differs from the next older one.
-std::string SummaryOf(const JsonArray& items, std::size_t index, const MaskFlags& mask);
+std::string SummaryOf(ResourceClient& client, const JsonArray& items, std::size_t index,
+                      const MaskFlags& mask);
 
 }  // namespace api::cli::resources

@@ -256,7 +256,7 @@ std::string Rehearsal::ChangesSince(const Node& node, double generation) {
     if (i == kLaterChangesShown) {
       return lines + "\n  `halo history` shows the earlier changes";
     }
-    const std::string summary = Printable(SummaryOf(items, i, flags_.mask));
+    const std::string summary = Printable(SummaryOf(client_, items, i, flags_.mask));
     absl::StrAppendFormat(&lines, "\n  %s at %s: %s", Cell(items[i], "actor"),
                           Cell(items[i], "time"),
                           summary.empty() ? Cell(items[i], "action") : summary);

@@ -6,7 +6,6 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/report.h"
-#include "api/cli/resources/masking.h"
 #include "api/cli/resources/targets.h"
 #include "api/common/json_path.h"
 #include "api/common/not_yet.h"
@@ -14,6 +13,7 @@
 #include "api/common/shortened.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "schemas/text_mask.h"
 
 namespace api::cli::resources {
 namespace {
@@ -65,9 +65,10 @@ void PrintReports(const JsonArray& resources, const MaskFlags& mask, std::ostrea
     for (const JsonValue& report : ListAt(resource, "status.reports")) {
       JsonObject row = MapAt(report, "");
       row["name"] = FullName(resource) + TenantNote(TenancyAt(resource, "tenancy"), out);
-      row["failure"] =
-          ShortenedToBytes(MaskedText(FailureIn(report, resource), words), kFailureBytes);
-      row["data"] = CanonicalJson(Masked(MapAt(report, "data"), words));
+      row["failure"] = ShortenedToBytes(schemas::TextMask(words).Text(FailureIn(report, resource)),
+                                        kFailureBytes);
+      const JsonValue data = MapAt(report, "data");
+      row["data"] = CanonicalJson(schemas::Masked(data, schemas::MaskOf(data, words)));
       for (const JsonValue& condition : ListAt(report, "conditions")) {
         if (TextAt(condition, "type") == "Available") {
           row["available"] = TextAt(condition, "status");

@@ -241,6 +241,23 @@ JsonValue ResourceClient::DefinitionOf(const Kind& kind) {
   return Send("GET", RequestTo("/api/v1/kinds/" + PercentEncode(kind.kind))).value_or(Reply()).body;
 }
 
+KnownSchema SchemaIn(const JsonValue& definition) {
+  if (!ValueAt(definition, "schema").is_object()) {
+    return definition.is_null() ? KnownSchema() : KnownSchema(nullptr);
+  }
+  auto schema =
+      SpecSchema::Compile(ValueAt(definition, "schema"), FlagAt(definition, "schema_rules"));
+  return schema.ok() ? KnownSchema(*std::move(schema)) : KnownSchema();
+}
+
+const KnownSchema& ResourceClient::SchemaOf(const Kind& kind) {
+  const auto [known, is_new] = schemas_.try_emplace(kind.kind);
+  if (is_new) {
+    known->second = SchemaIn(DefinitionOf(kind));
+  }
+  return known->second;
+}
+
 bool ResourceClient::LacksRight(Access access, const Kind& kind) {
   const std::vector<Grant> grants = GrantsOfCaller(Me());
   return !grants.empty() && std::ranges::none_of(grants, [&](const Grant& grant) {

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "api/cli/grants.h"
 #include "api/dispatch/access.h"
 #include "api/http_client/kept_connection.h"
+#include "api/spec_schema/spec_schema.h"
 #include "engine/base/deadline.h"
 #include "projections/registry.h"
 
@@ -18,6 +20,12 @@ namespace api::cli::resources {
 
 // A client knows a kind's names, its parent, its references and the bounds of its names.
 using Kind = projections::EntityDescriptor;
+
+// It is empty if the schema is unknown, and null if the kind has none.
+using KnownSchema = std::optional<std::shared_ptr<const SpecSchema>>;
+
+// Compiles the schema in an answer of /api/v1/kinds/KIND, which is null if there was none.
+KnownSchema SchemaIn(const JsonValue& definition);
 
 struct ClientFlags {
   ServerFlags server;
@@ -98,6 +106,8 @@ class ResourceClient {
   void GiveUpDryRuns() { has_dry_runs_ = false; }
   // Returns the answer of /api/v1/kinds/KIND, or null if the server does not give one.
   JsonValue DefinitionOf(const Kind& kind);
+  // Returns the schema in that definition, which it asks for once.
+  const KnownSchema& SchemaOf(const Kind& kind);
   // Whether the caller's grants are known, and none allows `access` to the kind in any tenant.
   bool LacksRight(Access access, const Kind& kind);
 
@@ -124,6 +134,7 @@ class ResourceClient {
   bool was_dry_run_judged_ = false;
   std::optional<JsonValue> me_;
   std::vector<Kind> kinds_;
+  std::map<std::string, KnownSchema> schemas_;  // The keys are kinds.
   engine::Deadline deadline_ = engine::Deadline::Infinite();
   KeptConnection calls_;
   KeptConnection watches_;

@@ -59,7 +59,8 @@ absl::Status Revert(const RevertFlags& flags, Format format, std::ostream& out) 
   ASSIGN_OR_RETURN(const Reply planned,
                    client.Change("POST", path + "/revert?dryRun=All", body, current.etag));
   const JsonArray differences =
-      DifferencesOf(WritablePart(current.body), WritablePart(planned.body));
+      MaskedDifferences(client, TextAt(resource, "kind"), WritablePart(current.body),
+                        WritablePart(planned.body), flags.mask);
   if (differences.empty()) {
     return PrintOutcome(label, resource, "unchanged", format, out);
   }
@@ -72,9 +73,7 @@ absl::Status Revert(const RevertFlags& flags, Format format, std::ostream& out) 
                            to);
     }
     to << label << TenantNote(TenancyAt(resource, "tenancy"), to) << " would change\n";
-    PrintDifferenceLines(
-        DifferencesOf(WritablePart(current.body), WritablePart(planned.body), flags.mask.words()),
-        to);
+    PrintDifferenceLines(differences, to);
   };
   if (const auto goes_on = PreviewAndAsk(flags, preview, format, out); !goes_on.value_or(false)) {
     return goes_on.status();

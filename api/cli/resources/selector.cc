@@ -71,6 +71,17 @@ std::string Selector::Search() const {
   return search;
 }
 
+std::vector<std::string> Selector::KeysWithOtherValues(const JsonObject& labels) const {
+  std::vector<std::string> keys;
+  for (const auto& [key, is_negated, values] : requirements_) {
+    if (!is_negated && !values.empty() && labels.contains(key) &&
+        !values.contains(TextIn(labels, key))) {
+      keys.push_back(key);
+    }
+  }
+  return keys;
+}
+
 bool Selector::Matches(const JsonObject& labels) const {
   return std::ranges::all_of(requirements_, [&labels](const Requirement& one) {
     const JsonValue* label = labels.if_contains(one.key);

@@ -13,6 +13,8 @@ class Selector {
 
   std::string Search() const;
   bool Matches(const JsonObject& labels) const;
+  // Returns the keys for which the selector demands certain values, and `labels` has another.
+  std::vector<std::string> KeysWithOtherValues(const JsonObject& labels) const;
 
  private:
   struct Requirement {

@@ -45,10 +45,24 @@ bool Rebuilds(ResourceClient& client, const JsonValue& plan) {
   return client.ListByIds("resources", ids, active).value_or(Found()).total < ids.size();
 }
 
-void PrintUndoPlan(const JsonValue& plan, const MaskFlags& mask, bool rebuilds, Format format,
-                   std::ostream& out) {
+void PrintPlanAsJson(ResourceClient& client, JsonValue plan, const MaskFlags& mask,
+                     std::ostream& out) {
+  for (std::size_t i = 0; i < ListAt(plan, "changes").size(); ++i) {
+    JsonValue& change = plan.at("changes").at(i);
+    for (const char* side : {"from", "to"}) {
+      if (const JsonValue& state = ValueAt(change, side); state.is_object()) {
+        change.at(side) =
+            schemas::Masked(state, MaskOfResource(client, TextAt(change, "kind"), state, mask));
+      }
+    }
+  }
+  PrintJsonLine(plan, out);
+}
+
+void PrintUndoPlan(ResourceClient& client, const JsonValue& plan, const MaskFlags& mask,
+                   bool rebuilds, Format format, std::ostream& out) {
   if (format == Format::kJson) {
-    return PrintJsonLine(plan, out);
+    return PrintPlanAsJson(client, plan, mask, out);
   }
   for (const JsonValue& change : ListAt(plan, "changes")) {
     const std::string action = TextAt(change, "action");
@@ -59,9 +73,10 @@ void PrintUndoPlan(const JsonValue& plan, const MaskFlags& mask, bool rebuilds, 
       out << (deletion == "scheduled" ? "  it will still be deleted unless you restore it\n"
                                       : "  its deletion would be cancelled\n");
     }
-    PrintDifferenceLines(DifferencesOf(WritablePart(ValueAt(change, "from")),
-                                       WritablePart(ValueAt(change, "to")), mask.words()),
-                         out);
+    PrintDifferenceLines(
+        MaskedDifferences(client, TextAt(change, "kind"), WritablePart(ValueAt(change, "from")),
+                          WritablePart(ValueAt(change, "to")), mask),
+        out);
   }
   PrintUndoConflicts(plan, {}, out);
   out << (rebuilds ? kRestoreWarning : "");
@@ -112,11 +127,11 @@ absl::Status Undo(const UndoFlags& flags, Format format, std::ostream& out) {
   const JsonValue& plan = planned.body;
   RETURN_IF_ERROR(CheckPlanIsOfTenant(client, plan));
   if (ListAt(plan, "changes").empty()) {
-    PrintUndoPlan(plan, flags.mask, /*rebuilds=*/false, format, out);
+    PrintUndoPlan(client, plan, flags.mask, /*rebuilds=*/false, format, out);
     return flags.is_dry_run ? Flush(out) : FailForConflicts(plan);
   }
-  const auto preview =
-      std::bind_front(PrintUndoPlan, std::cref(plan), flags.mask, Rebuilds(client, plan));
+  const auto preview = std::bind_front(PrintUndoPlan, std::ref(client), std::cref(plan), flags.mask,
+                                       Rebuilds(client, plan));
   if (const auto goes_on = PreviewAndAsk(flags, preview, format, out); !goes_on.value_or(false)) {
     return goes_on.status();
   }
@@ -129,7 +144,7 @@ absl::Status Undo(const UndoFlags& flags, Format format, std::ostream& out) {
   body["except"] = std::move(staying);
   ASSIGN_OR_RETURN(const Reply done, client.PostToControlPlane("undo", body));
   if (format == Format::kJson) {
-    PrintJsonLine(done.body, out);
+    PrintPlanAsJson(client, done.body, flags.mask, out);
   } else {
     std::set<std::string> shown;
     for (const JsonValue& conflict : ListAt(plan, "conflicts")) {

@@ -9,7 +9,7 @@
 #include "api/cli/progress.h"
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/follow.h"
-#include "api/cli/resources/masking.h"
+#include "api/cli/resources/plan.h"
 #include "api/cli/resources/reports.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
@@ -18,6 +18,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
+#include "schemas/text_mask.h"
 
 namespace api::cli::resources {
 namespace {
@@ -92,17 +93,18 @@ std::string ExplainUnmet(ResourceClient& client, const Kind& kind, const Goal& g
                             Printable(failure));
     }
   }
-  return GUARD("cli.mask-wait", false) ? lines : MaskedText(lines, mask.words());
+  return GUARD("cli.mask-wait", false) ? lines : schemas::TextMask(mask.words()).Text(lines);
 }
 
-absl::Status TimedOut(ResourceClient& client, const Kind& kind, const WaitFlags& flags,
-                      const Goal& goal, const std::map<std::string, JsonValue>& unmet) {
+absl::Status TimedOut(ResourceClient& client, const WaitFlags& flags, const Goal& goal,
+                      const std::map<std::string, JsonValue>& unmet) {
   std::string message = absl::StrFormat("timed out after %s", flags.timeout);
   client.set_deadline(engine::Deadline::After(kLastLookTime));
   auto next = unmet.begin();
   for (std::size_t i = 0; i < std::min(unmet.size(), kUnmetShown); ++i, ++next) {
+    ASSIGN_OR_RETURN(const Kind* kind, client.FindKind(TextAt(next->second, "kind")));
     absl::StrAppendFormat(&message, "\n  %s: %s", LabelOf(next->second),
-                          ExplainUnmet(client, kind, goal, next->second, flags.mask));
+                          ExplainUnmet(client, *kind, goal, next->second, flags.mask));
   }
   if (unmet.size() > kUnmetShown) {
     absl::StrAppendFormat(&message, "\n  and %d more", unmet.size() - kUnmetShown);
@@ -110,8 +112,38 @@ absl::Status TimedOut(ResourceClient& client, const Kind& kind, const WaitFlags&
   return absl::DeadlineExceededError(message);
 }
 
-absl::StatusOr<JsonArray> FindAwaited(ResourceClient& client, const Targets& targets,
+using Awaited = std::map<const Kind*, JsonArray>;
+
+absl::StatusOr<Awaited> AwaitedByFiles(ResourceClient& client, const WaitFlags& flags,
+                                       const Goal& goal) {
+  ASSIGN_OR_RETURN(auto documents, ReadDocuments(flags.files, flags.is_recursive));
+  // Like a deletion, a wait needs only the names in the documents.
+  Plan plan(client, Plan::Purpose::kDelete);
+  ASSIGN_OR_RETURN(const std::vector<Node*> nodes, plan.Make(std::move(documents)));
+  Awaited awaited;
+  for (const Node* node : nodes) {
+    // `halo apply` skips a document that has a deleted_time.
+    if (!goal.is_removal() && IsDeleting(node->document->value)) {
+      continue;
+    }
+    if (!node->live.is_null()) {
+      awaited[node->kind].push_back(node->live);
+    } else if (!goal.is_removal()) {
+      return node->document->Refuse("", "there is no " + node->label());
+    }
+  }
+  if (awaited.empty() && !goal.is_removal()) {
+    return absl::NotFoundError("the input has no resources to wait for");
+  }
+  for (auto& [kind, resources] : awaited) {
+    RETURN_IF_ERROR(AddNames(client, "", resources));
+  }
+  return awaited;
+}
+
+absl::StatusOr<Awaited> AwaitedByName(ResourceClient& client, const WaitFlags& flags,
                                       const Goal& goal) {
+  ASSIGN_OR_RETURN(const Targets targets, ReadTargets(client, flags));
   Lookup lookup;
   if (goal.is_removal()) {
     // Once `prod` is gone, its name must not stand for `prod-eu`.
@@ -122,12 +154,13 @@ absl::StatusOr<JsonArray> FindAwaited(ResourceClient& client, const Targets& tar
   if (GUARD_AGAINST("cli.wait-nothing", awaited.empty() && !goal.is_removal())) {
     return absl::NotFoundError(absl::StrFormat("no %s found", targets.kind->plural));
   }
-  return awaited;
+  return awaited.empty() ? Awaited() : Awaited{{targets.kind, std::move(awaited)}};
 }
 
 }  // namespace
 
 absl::Status Wait(const WaitFlags& flags, Format format, std::ostream& out) {
+  RETURN_IF_ERROR(CheckNamesOrFiles(flags, flags));
   ASSIGN_OR_RETURN(const Goal goal, ParseGoal(flags.goal));
   const std::optional<engine::Duration> timeout = ParseDelay(flags.timeout);
   if (!timeout) {
@@ -138,17 +171,17 @@ absl::Status Wait(const WaitFlags& flags, Format format, std::ostream& out) {
   ResourceClient client;
   client.set_deadline(engine::Deadline::After(std::max(limit, kFirstLookTime)));
   RETURN_IF_ERROR(client.Open(flags));
-  ASSIGN_OR_RETURN(const Targets targets, ReadTargets(client, flags));
-  request.kind = targets.kind;
-  ASSIGN_OR_RETURN(request.only, FindAwaited(client, targets, goal));
+  ASSIGN_OR_RETURN(const Awaited awaited,
+                   (flags.files.empty() ? AwaitedByName : AwaitedByFiles)(client, flags, goal));
   std::map<std::string, JsonValue> unmet;
-  for (const JsonValue& resource : request.only) {
-    unmet[TextAt(resource, "id")] = resource;
+  for (const auto& [kind, resources] : awaited) {
+    for (const JsonValue& resource : resources) {
+      unmet[TextAt(resource, "id")] = resource;
+    }
   }
-  if (unmet.empty()) {
-    return absl::OkStatus();
-  }
-  Progress progress("waiting; done:", unmet.size());
+  const std::size_t total = unmet.size();
+  std::size_t unmet_of_kind = 0;
+  Progress progress("waiting; done:", total);
   const auto check = [&](const std::vector<Sighting>& sightings) -> absl::StatusOr<bool> {
     progress.Clear();
     for (const auto& [type, resource] : sightings) {
@@ -165,14 +198,28 @@ absl::Status Wait(const WaitFlags& flags, Format format, std::ostream& out) {
         RETURN_IF_ERROR(PrintOutcome(LabelOf(resource), resource,
                                      is_removed ? "deleted" : "condition met", format, out));
         unmet.erase(entry);
+        --unmet_of_kind;
       }
     }
-    progress.Show(request.only.size() - unmet.size());
-    return !unmet.empty();
+    progress.Show(total - unmet.size());
+    return unmet_of_kind > 0;
   };
-  const absl::Status status = Follow(client, request, check);
-  return absl::IsDeadlineExceeded(status) ? TimedOut(client, *targets.kind, flags, goal, unmet)
-                                          : status;
+  // The kinds share the deadline. After it has passed, each still gets one look.
+  for (const auto& [kind, resources] : awaited) {
+    request.kind = kind;
+    request.only = resources;
+    // A resource may be named twice.
+    unmet_of_kind = std::ranges::count_if(unmet, [&](const auto& entry) {
+      return TextAt(entry.second, "kind") == request.kind->kind;
+    });
+    if (const absl::Status status = Follow(client, request, check);
+        !absl::IsDeadlineExceeded(status)) {
+      RETURN_IF_ERROR(status);
+    }
+    client.set_deadline(
+        engine::Deadline::After(std::max(request.deadline.Remaining(), kFirstLookTime)));
+  }
+  return unmet.empty() ? absl::OkStatus() : TimedOut(client, flags, goal, unmet);
 }
 
 }  // namespace api::cli::resources

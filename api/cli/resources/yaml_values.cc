@@ -3,7 +3,7 @@
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
-#include "api/cli/resources/masking.h"
+#include "api/common/json_path.h"
 #include "api/policy/messages.h"
 #include "engine/base/guard.h"
 #include "engine/base/log_format.h"
@@ -39,7 +39,7 @@ const char* DoubtAbout(const std::string& text) {
 absl::Status RefuseBareValue(std::string_view file, int line, const std::string& text,
                              const char* doubt, bool is_secret) {
   const std::string quoted =
-      policy::Quoted(GUARD_AGAINST("cli.mask-yaml", is_secret) ? kMaskedValue : text);
+      policy::Quoted(GUARD_AGAINST("cli.mask-yaml", is_secret) ? schemas::kHidden : text);
   return policy::ErrorAt(
       file, line, absl::StrFormat("%s %s: %s", quoted.substr(1, quoted.size() - 2), doubt, quoted));
 }
@@ -123,8 +123,8 @@ absl::StatusOr<JsonValue> ConvertYaml(std::string_view file, const policy::YamlN
       value.get_object()[entry.key] = *bound;
       continue;
     }
-    const bool hides =
-        is_secret || (scalars == Scalars::kTyped && IsSecretMember(&texts, entry.key, words));
+    const bool hides = is_secret || (scalars == Scalars::kTyped &&
+                                     schemas::IsSecretMember(MapAt(texts, ""), entry.key, words));
     ASSIGN_OR_RETURN(JsonValue inner, ConvertYaml(file, *entry.value, scalars, hides));
     if (value.is_array()) {
       value.get_array().push_back(std::move(inner));

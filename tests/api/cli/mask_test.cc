@@ -63,14 +63,18 @@ TEST_F(MaskTest, CatAndReplayMaskSensitiveMembers) {
 }
 
 TEST(MaskJsonTest, ReplacesWholeValuesAndNothingElse) {
-  EXPECT_EQ(schemas::MaskJson(R"({"a":"pin\":1","pin":[{"b":"}\\"},2],"c":{"PIN":7}})", {"pin"}),
-            R"({"a":"pin\":1","pin":"***","c":{"PIN":"***"}})");
+  EXPECT_EQ(schemas::MaskJson(R"({"a":"pin\"","pin":[{"b":"}\\"},2],"c":{"PIN":7}})", {"pin"}),
+            R"({"a":"pin\"","c":{"PIN":"***"},"pin":"***"})");
+  EXPECT_EQ(schemas::MaskJson(R"([{"name":"PIN","value":7},"pg://u:x@h"])", {"pin"}),
+            R"([{"name":"PIN","value":"***"},"pg://u:***@h"])");
+  EXPECT_EQ(schemas::MaskJson(R"({"pin":7)", {"pin"}), R"("***")");
 }
 
 TEST(MaskJsonTest, MasksKeysInEverySpelling) {
-  for (const std::string name : {"apiKey", "api-key", "private_key", "sshKey", "adminKubeconfig"}) {
-    const std::string json = R"({"key":1,")" + name + R"(":2})";
-    EXPECT_EQ(schemas::MaskJson(json, {"pin"}), R"({"key":1,")" + name + R"(":"***"})");
+  for (const std::string name : {"apiKey", "api-key", "private_key", "sshKey", "adminKubeconfig",
+                                 "passwd", "credentials", "DB_PASS"}) {
+    const std::string json = R"({"0":1,")" + name + R"(":2})";
+    EXPECT_EQ(schemas::MaskJson(json, {"pin"}), R"({"0":1,")" + name + R"(":"***"})");
     EXPECT_EQ(schemas::MaskJson(json, {}), json);
   }
 }

@@ -28,11 +28,11 @@ class RecordsTest : public testing::Test {
                         [](const std::function<void()>& task) { task(); });
     dispatcher_->Add(
         {{Method::kGet, "/api/v1/streams/{name}/records", Access::kAdmin,
-          Read{std::bind_front(ListRecords, std::ref(half_->store().journal()))},
+          Read{std::bind_front(ListRecords, std::ref(half_->store().journal()), nullptr)},
           KnownParameters{.single = {"from", "limit", "show_secrets", "below_floor"}}}});
     dispatcher_->Add(
         {{Method::kGet, "/api/v1/transactions/{tx}", Access::kAdmin,
-          Read{std::bind_front(ShowTransaction, std::ref(half_->store().journal()))}}});
+          Read{std::bind_front(ShowTransaction, std::ref(half_->store().journal()), nullptr)}}});
   }
   Response Ask(const std::string& query) {
     return Get("/api/v1/streams/resources/records" + query);

@@ -322,7 +322,6 @@ TEST_P(PipelineCommandTest, TextMasksSecrets) {
     EXPECT_THAT(Sh(command), AllOf(HasSubstr("***"), HasSubstr("bob"), Not(HasSubstr("hush"))));
     EXPECT_THAT(Sh(command + " --show-secrets"), HasSubstr("hush1"));
   }
-  EXPECT_THAT(Sh("halo diff -f old.yaml -o json"), HasSubstr("hush1"));
 
   Apply(
       Doc("Channel", "a", "spec: {env: [{name: DB_PASSWORD, value: hush}], url: 'pg://u:hush@h'}"));
