@@ -227,7 +227,8 @@ std::size_t TextMask::FindToken(std::string_view line, std::size_t begin, std::s
                                 Spans& spans) {
   const std::size_t value =
       std::min(EndOfMatch(line, end, Patterns().before_token), BeginOfFlagValue(line, begin, end));
-  if (value >= line.size()) {
+  // A member that is hidden already must not take the rest of its JSON with it.
+  if (value >= line.size() || line.substr(value).starts_with(R"("***")")) {
     return end;
   }
   const char before = CharacterBefore(line, begin);

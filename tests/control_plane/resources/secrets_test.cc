@@ -1,6 +1,7 @@
 // These tests check that the commands and the server hide the same secrets of a resource.
 
 #include "api/cli/adapter/run_secrets.h"
+#include "api/spec_schema/passwords.h"
 #include "tests/control_plane/resources/fixture.h"
 
 namespace resource_cli {
@@ -97,6 +98,18 @@ TEST_P(HiddenSecretsTest, ARunKnowsTheSecretsOfItsInput) {
                                             api::cli::adapter::RunSecrets().Of(input, read)),
             "*** *** *** large");
   EXPECT_EQ(reads, 1);
+}
+
+TEST(SchemaPasswordsTest, OnlyTheSchemasOfAValueDecide) {
+  const auto json = [](const char* text) { return api::ParseJson(text).value.value_or(nullptr); };
+  const auto schema = Must(api::SpecSchema::Compile(json(R"({
+      "$schema": "https://json-schema.org/draft/2020-12/schema",
+      "properties": {"host": {}, "login": {"prefixItems": [{}, {"format": "password"}]}},
+      "patternProperties": {"^x-": {}}, "additionalProperties": {"format": "password"}})"),
+                                                    /*with_rules=*/false));
+  EXPECT_EQ(api::PasswordsIn(schema.get(), json(R"({
+                "host": "a", "x-note": "b", "other": "c", "login": ["d", "e", "f"]})")),
+            json(R"({"other": "***", "login": {"1": "***"}})"));
 }
 
 }  // namespace
