@@ -10,6 +10,7 @@ import { differences } from './resource_differences.js';
 import { ownerLinks } from './resource_owners.js';
 import { revisionActions } from './resource_undo.js';
 import { RESOURCE, conditionOf, deletionTime, read, resourceState } from './resources.js';
+import { maskAt, maskOf, maskedText } from './secrets.js';
 import { tenantOf } from './tenants.js';
 
 const DEEDS = { create: 'Created', patch: 'Changed', delete: 'Deleted', remove: 'Removed' };
@@ -62,15 +63,17 @@ export function standing({ resource, waits }, isPast = false) {
 export function resourceFacts(resource, owners, point) {
   const { kind, generation, labels = {} } = resource;
   const last = conditionOf(resource, 'LastKnownReconciled');
+  const pairs = Object.entries(labels).map(([key, value], i) => [
+    `${i ? ', ' : ''}${key}=`,
+    maskedText(value, maskAt(maskOf(resource, 'labels'), key)),
+  ]);
   return facts({
     Kind: kind,
     Tenant: tenantOf(resource),
     Generation: generation,
     'Last reconciled': last?.status === 'True' && `at generation ${last.observed_generation}`,
     Owner: ownerLinks(resource, owners, point),
-    Labels: Object.entries(labels)
-      .map((pair) => pair.join('='))
-      .join(', '),
+    Labels: pairs.length > 0 && pairs,
     Created: [time(resource.created_time), ` by ${resource.created_by}`],
     Id: h('code', resource.id),
   });
