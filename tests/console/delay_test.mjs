@@ -43,7 +43,7 @@ export async function aWaitingDeletionIsShownAndTakenBack() {
   await tab.sees('root asked to delete it', '.say');
   await tab.sees('Deletion scheduled by root');
   await tab.assertAccessible();
-  await tab.page.getByText('Show secrets').click();
+  await tab.press('Show the secret');
   assert.match(await tab.page.innerText('main'), /hunter2/);
 
   await tab.press('Undo from here…', tab.page.locator('.tl li', { hasText: 'scheduled' }));

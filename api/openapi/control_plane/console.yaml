@@ -456,6 +456,10 @@ components:
         adapter: {type: string}
         state: {type: string, enum: [missing, behind, working, failed]}
         message: {type: string}
+        unmaskedMessage:
+          type: string
+          description: >-
+            If the header `X-Halo-Mask` has made the server mask `message`, this is its whole text.
         notYet:
           type: boolean
           description: The state is `working`, and the adapter has reported the reason `NotYet`.

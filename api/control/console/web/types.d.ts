@@ -100,11 +100,14 @@ interface KillTarget {
 }
 
 // The resource API.
+/** It says what to show in place of a value's secrets (schemas/mask.h). */
+type Mask = null | string | { [key: string]: Mask };
 interface Condition {
   type: string;
   status: string;
   reason?: string;
   message?: string;
+  unmaskedMessage?: string;
   observed_generation?: number;
   last_transition_time: string;
 }
@@ -117,6 +120,7 @@ interface Resource {
   tenancy?: Api['Tenancy'];
   spec?: object;
   labels?: Record<string, string>;
+  secrets?: Mask;
   references?: Record<string, { id: string; kind: string }[]>;
   owner_references?: { id: string; kind: string };
   created_time: string;
@@ -140,6 +144,7 @@ interface AdapterReport {
   last_report_time: string;
   conditions: Condition[];
   data?: object;
+  secrets?: Mask;
 }
 interface Revision {
   position: number;

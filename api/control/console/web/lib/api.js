@@ -59,6 +59,7 @@ export async function send(
   { ...headers } = {},
 ) {
   if (tenant) headers['X-Halo-Tenant'] = String(tenant);
+  headers['X-Halo-Mask'] = 'true';
   const filled = path.replace(/\{(\w+)\}/g, (_, name) => {
     const value = encodeURIComponent(String(params[name] ?? ''));
     delete params[name];

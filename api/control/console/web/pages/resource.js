@@ -30,8 +30,8 @@ import { treePart } from '../shared/resource_tree_view.js';
 import { cancelDeletionButton, restoreButton, revertButton } from '../shared/resource_undo.js';
 import { isNotYet, progressOf, waitsInReports } from '../shared/resource_waits.js';
 import { PROGRESS, RESOURCE, read } from '../shared/resources.js';
-import { copyable } from '../ui/buttons.js';
-import { columns, empty, head, note, part, soft, status, time, under } from '../ui/parts.js';
+import { maskOf, maskedJson, messageNote } from '../shared/secrets.js';
+import { columns, empty, head, part, soft, status, time, under } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 export const lists = ['resources', 'kinds'];
@@ -55,7 +55,7 @@ function adapters(required, reports, waits) {
         title: 'State',
         cell: ({ name, wait }) =>
           required.includes(name)
-            ? [status(...PROGRESS[progressOf(wait)]), wait?.message && note(wait.message)]
+            ? [status(...PROGRESS[progressOf(wait)]), wait && messageNote(wait)]
             : soft('not required'),
       },
       { title: 'Generation', look: 'num', cell: ({ report }) => report?.observed_generation },
@@ -70,7 +70,7 @@ const conditions = (all = []) =>
   table(
     all,
     [
-      { title: 'Condition', cell: (row) => [row.type, note(row.message)] },
+      { title: 'Condition', cell: (row) => [row.type, messageNote(row)] },
       {
         title: 'Status',
         look: 'word',
@@ -110,7 +110,7 @@ const body = ({ resource, reports, waits, tree }, kinds, history, { point, first
       treePart(tree, point),
       reports.map(reportData),
       part('Conditions', null, conditions(resource.status?.conditions)),
-      part('Spec', null, copyable(JSON.stringify(resource.spec, null, 2))),
+      part('Spec', null, maskedJson(resource.spec, maskOf(resource, 'spec'))),
     ],
     [resourceFacts(resource, tree.owners, point), history],
   );
