@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -10,6 +11,7 @@
 #include "api/control/handlers.h"
 #include "api/control/kill_room.h"
 #include "api/control/kill_signer.h"
+#include "api/dispatch/parameters.h"
 #include "api/policy/policy.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -40,8 +42,26 @@ std::optional<Response> CheckInPolicy(KillTarget target, bool killed, std::strin
   return ControlError(404, std::string(target.noun) + " not found");
 }
 
+// The entity tag of a kill is its time, by which a recovery tells kills apart too.
+std::optional<Response> RefuseOtherKill(const Request& request, std::string_view name,
+                                        const projections::Killed* killed) {
+  if (!request.Header("If-Match")) {
+    return std::nullopt;
+  }
+  if (killed == nullptr) {
+    return ControlError(412, absl::StrFormat("the kill of %s is lifted already", name));
+  }
+  const std::string at = engine::FormatTimestamp(killed->at);
+  const auto names_it = [&](std::string_view tag) { return tag == "*" || tag == '"' + at + '"'; };
+  if (std::ranges::any_of(HeaderItems(request, "If-Match"), names_it)) {
+    return std::nullopt;
+  }
+  return ControlError(412, absl::StrFormat("a newer kill of %s is in force, by %s: %s",
+                                           name, killed->by, killed->reason));
+}
+
 absl::StatusOr<Decision> DecideKill(ControlSetup setup, KillTarget target,
-                                    const projections::KillRequest& request, const Call& /*call*/,
+                                    const projections::KillRequest& request, const Call& call,
                                     const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* list, engine::ImageIn<projections::KillList>(context.view));
   if (setup.has_kill_key && request.killed && list->Find(request.name) == nullptr &&
@@ -54,6 +74,11 @@ absl::StatusOr<Decision> DecideKill(ControlSetup setup, KillTarget target,
                                              projections::OwnTimeOfKill(context))};
   decision.outlives_audit = request.killed;
   const std::string name = request.name.substr(target.prefix.size());
+  if (!request.killed) {
+    if (auto refusal = RefuseOtherKill(*call.request, name, list->Find(request.name))) {
+      return Decision{*std::move(refusal)};
+    }
+  }
   if (auto& audit = decision.proposal.audit) {
     // The list knows toggles by their prefix, the audit by a verb of their own.
     audit->action = std::string(target.noun) + (request.killed ? ".kill" : ".unkill");

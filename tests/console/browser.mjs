@@ -88,8 +88,12 @@ class Tab {
     this.page.locator(where, { hasText }).waitFor({ state: 'detached' });
   texts = (selector) => this.page.locator(selector).allTextContents();
   row = (hasText) => this.page.locator('main :is(tr, .rows > li)', { hasText });
-  press = (name, where = this.page) => where.getByRole('button', { name, exact: true }).click();
-  follow = (name) => this.page.getByRole('link', { name, exact: true }).first().click();
+  button = (name, where = this.page) => where.getByRole('button', { name, exact: true });
+  /** A page holds back changes that would move the row under the pointer, so this leaves it. */
+  moveAway = () => this.page.mouse.move(0, 0);
+  press = (name, where) => this.button(name, where).click().then(this.moveAway);
+  follow = (name) =>
+    this.page.getByRole('link', { name, exact: true }).first().click().then(this.moveAway);
   fill = (label, value) => this.page.getByLabel(label).last().fill(value);
 
   /** Waits until the page is live and no load is under way. */
@@ -97,7 +101,8 @@ class Tab {
     await this.sees('Live', '.live');
     await this.page.evaluate(async () => {
       const { shown } = await import('/console/lib/loader.js');
-      while (shown.isLoading) await new Promise((done) => setTimeout(done, 10));
+      const { isWaiting } = await import('/console/lib/steady.js');
+      while (shown.isLoading || isWaiting()) await new Promise((done) => setTimeout(done, 10));
     });
   }
 

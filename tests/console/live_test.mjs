@@ -27,6 +27,7 @@ export async function AChangeKeepsTypingFocusScrollAndDialogs() {
   await tab.loses('Somebody else did it.');
   assert.equal(await tab.page.inputValue('dialog :focus'), 'Half a');
   await tab.keys('Escape');
+  await tab.press('Discard');
   await tab.has('[aria-description=web-search]:focus');
 }
 

@@ -28,6 +28,7 @@ paths:
       summary: Lift the kill of an experiment
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}}
+        - {$ref: '#/components/parameters/KillIfMatch'}
       requestBody:
         content: {application/json: {schema: {$ref: '#/components/schemas/KillRequest'}}}
       responses:
@@ -37,6 +38,7 @@ paths:
         '400': {$ref: '#/components/responses/Error'}
         '401': {$ref: '#/components/responses/Error'}
         '403': {$ref: '#/components/responses/Error'}
+        '412': {$ref: '#/components/responses/Error'}
         '413': {$ref: '#/components/responses/Error'}
         '422': {$ref: '#/components/responses/Error'}
         '500': {$ref: '#/components/responses/Error'}
@@ -71,6 +73,7 @@ paths:
       summary: Lift the kill of a toggle
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}}
+        - {$ref: '#/components/parameters/KillIfMatch'}
       requestBody:
         content: {application/json: {schema: {$ref: '#/components/schemas/KillRequest'}}}
       responses:
@@ -80,6 +83,7 @@ paths:
         '400': {$ref: '#/components/responses/Error'}
         '401': {$ref: '#/components/responses/Error'}
         '403': {$ref: '#/components/responses/Error'}
+        '412': {$ref: '#/components/responses/Error'}
         '413': {$ref: '#/components/responses/Error'}
         '422': {$ref: '#/components/responses/Error'}
         '500': {$ref: '#/components/responses/Error'}
@@ -262,6 +266,12 @@ paths:
         '410': {$ref: '#/components/responses/Error'}
         '503': {$ref: '#/components/responses/Error'}
 components:
+  parameters:
+    KillIfMatch:
+      name: If-Match
+      in: header
+      description: The `at` of the kill to lift, in double quotes. The answer is 412 unless that kill is in force.
+      schema: {type: string}
   schemas:
     KillRequest:
       type: object

@@ -1,19 +1,25 @@
 // Starts the console: the login card, or the frame around the current page.
 
+import { ROOT } from './lib/address.js';
 import { get } from './lib/api.js';
 import { find, render } from './lib/dom.js';
+import { drafts, staysForDraft, unsavedDraft } from './lib/drafts.js';
 import { follow, stopFollowing } from './lib/live.js';
 import { load, noteChanges, shown } from './lib/loader.js';
 import { on, paint, state, stored } from './lib/state.js';
+import { watchPointer } from './lib/steady.js';
 import { frame, showRing } from './ui/frame.js';
 import { onKey } from './ui/keyboard.js';
 import { loginCard } from './ui/login.js';
 import { failedStart } from './ui/states.js';
+import { closeFailures } from './ui/toast.js';
 
 const app = find('#app') ?? document.body;
 /** It replaces the frame while nobody is logged in. @type {View | undefined} */
 let card;
 let drawnPlace = '';
+/** A tab that has logged in tells the others, where a draft may wait for that. */
+const logins = new BroadcastChannel(`halo.logins${ROOT}`);
 
 function content() {
   if (card) return card();
@@ -22,6 +28,7 @@ function content() {
 
 function draw() {
   const focused = document.activeElement;
+  const row = focused?.closest('main :is(tr, li)');
   render(app, content());
   showRing();
   const title = find('h1');
@@ -31,7 +38,10 @@ function draw() {
     scrollTo(0, history.state?.scrollY ?? 0);
     drawnPlace = shown.place;
   } else if (focused instanceof HTMLElement && focused !== document.activeElement) {
-    (focused.isConnected ? focused : title)?.focus({ preventScroll: true });
+    // The focus never passes to another row or button, where Enter would act on something else.
+    const heir = [focused, row, title].find((one) => one?.isConnected);
+    if (heir === row) row?.setAttribute('tabindex', '-1');
+    if (heir instanceof HTMLElement) heir.focus({ preventScroll: true });
   }
 }
 
@@ -43,10 +53,27 @@ function closeOverlays() {
 /** @param {Api['LoginMethods']} methods */
 function showLogin(methods) {
   stopFollowing();
+  unsavedDraft()?.putAside();
   closeOverlays();
   find('#toasts')?.replaceChildren();
   card ??= loginCard(methods, Boolean(state.me.id));
   paint();
+}
+
+/** Returns to the draft that the end of a session interrupted, if its author has logged in. */
+async function resume() {
+  if (!card) return;
+  const me = await get('me').catch(() => undefined);
+  if (!me || !card) return;
+  if (me.id !== state.me.id || !unsavedDraft()) {
+    drafts.clear();
+    location.reload();
+    return;
+  }
+  card = undefined;
+  follow(noteChanges);
+  load();
+  unsavedDraft()?.bringBack();
 }
 
 /** @param {Api['LoginMethods']} methods */
@@ -56,8 +83,14 @@ function start(methods) {
   if (wanted?.startsWith('#') && !location.hash) history.replaceState(null, '', wanted);
   on('unauthorized', () => showLogin(methods));
   on('refresh', () => card || load());
-  addEventListener('hashchange', () => {
+  on('login', resume);
+  logins.onmessage = resume;
+  logins.postMessage('login');
+  watchPointer();
+  addEventListener('hashchange', (event) => {
+    if (!card && staysForDraft(event)) return;
     closeOverlays();
+    closeFailures();
     if (!card) load();
   });
   addEventListener('keydown', (event) => card || onKey(event));

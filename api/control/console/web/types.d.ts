@@ -91,6 +91,10 @@ interface Question {
   cancel: string;
   confirm?: string;
   danger?: boolean;
+  /** Says whether the dialog holds work that was not typed into it, such as an earlier step's. */
+  isUnsaved?(): boolean;
+  /** Says what has changed after `run` got a 412. Without it, the server's words are shown. */
+  changed?(): Promise<Child>;
   run?(values: Record<string, string>): Promise<unknown>;
 }
 interface KillTarget {

@@ -43,21 +43,33 @@ async function refusal(response) {
 }
 
 /**
+ * A write passes this as `seen` if no version could be out of date: it creates something, or it
+ * can happen only once to what its id names.
+ */
+export const UNVERSIONED = false;
+
+/**
  * Sends a request, and throws an ApiError unless it succeeds.
  * @param {string} method
  * @param {string} path
- * @param {Params} params They fill each `{name}` of the path, and `tenant` becomes a header. The
- *   rest make the query.
+ * @param {Params} params They fill each `{name}` of the path, and `tenant` becomes a header.
+ *   Every write needs `seen`: the entity tag of the version that the user saw, or `UNVERSIONED`.
+ *   The server answers 412 if it has another version. The rest make the query.
  * @param {string} [body]
  * @param {Record<string, string>} headers
  */
 export async function send(
   method,
   path,
-  { tenant, ...params } = {},
+  { tenant, seen, ...params } = {},
   body = undefined,
   { ...headers } = {},
 ) {
+  const reads = method === 'GET';
+  if (seen) headers['If-Match'] = String(seen);
+  if (!reads && !params.dryRun && !headers['If-Match'] && seen !== UNVERSIONED) {
+    throw new Error('Nothing was sent, because the page did not name the version that it shows');
+  }
   if (tenant) headers['X-Halo-Tenant'] = String(tenant);
   headers['X-Halo-Mask'] = 'true';
   const filled = path.replace(/\{(\w+)\}/g, (_, name) => {
@@ -66,7 +78,6 @@ export async function send(
     return value;
   });
   const query = queryString(params).replace('?', path.includes('?') ? '&' : '?');
-  const reads = method === 'GET';
   const response = await fetch(ROOT + (path.startsWith('/') ? '' : '/api/v1/') + filled + query, {
     method,
     body,
@@ -91,7 +102,8 @@ export const get = async (path, params) => (await send('GET', path, params)).jso
 
 /**
  * @template {Path} P
- * @param {P} path @param {Params} [params] @param {object} body
+ * @param {P} path @param {Params & {seen: string | typeof UNVERSIONED}} params
+ * @param {object} body
  * @returns {Promise<Answer<P, 'post'>>}
  */
 export async function post(path, params, body = {}) {

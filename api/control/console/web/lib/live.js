@@ -111,16 +111,18 @@ function hear({ data }) {
   if (data.type !== 'claim' && data.type !== 'release') apply(data);
 }
 
+function onVisibilityChange() {
+  release();
+  paint();
+  reconnect();
+}
+
 /** @param {(lists: string[]) => void} listener It gets no names if nothing has changed. */
 export function follow(listener) {
   onChange = listener;
   tabs.onmessage = hear;
   addEventListener('pagehide', release);
-  document.addEventListener('visibilitychange', () => {
-    release();
-    paint();
-    reconnect();
-  });
+  document.addEventListener('visibilitychange', onVisibilityChange);
   connect();
 }
 

@@ -11,6 +11,8 @@ import { may, paint, state } from './state.js';
 export const shown = {
   /** The address without its query. */
   place: '',
+  /** The whole address for which `view` was loaded. */
+  address: '',
   /** @type {View} */
   view: () => null,
   hasData: false,
@@ -119,15 +121,15 @@ export async function load(unasked = false) {
   state.unasked = unasked;
   show({ isLoading: true });
   const slow =
-    place === shown.place ? 0 : setTimeout(show, 300, { place: '', hasData, view: loadingPage });
+    place === shown.place ? 0 : setTimeout(show, 300, { place: '', address: '', hasData, view: loadingPage });
   try {
     const view = await viewAt(route, isLatest);
     state.currentAt = Date.now();
-    show({ place, view, hasData: true, error: undefined, isLoading: false });
+    show({ place, address: location.hash, view, hasData: true, error: undefined, isLoading: false });
   } catch (error) {
     const keeps = hasData && statusOf(error) !== 404;
     const view = keeps ? shown.view : () => failedPage(route, error);
-    show({ place, view, hasData: keeps, error, isLoading: false });
+    show({ place, address: location.hash, view, hasData: keeps, error, isLoading: false });
   }
   clearTimeout(slow);
   if (!isLatest()) return;

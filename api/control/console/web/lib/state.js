@@ -19,7 +19,7 @@ export const state = {
   unasked: false,
 };
 
-/** @typedef {'paint' | 'refresh' | 'unauthorized'} Signal */
+/** @typedef {'paint' | 'refresh' | 'unauthorized' | 'login'} Signal */
 const signals = new EventTarget();
 
 /** @param {Signal} name @param {() => void} listener */

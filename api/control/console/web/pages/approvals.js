@@ -1,6 +1,6 @@
 // Access requests: those that wait for a decision, and those that have one.
 
-import { get, post } from '../lib/api.js';
+import { UNVERSIONED, get, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { count, number, people } from '../lib/format.js';
 import { state } from '../lib/state.js';
@@ -48,7 +48,7 @@ function consequence({ kind, ring = '' }, reach) {
 
 /** @param {Api['AccessRequest']} request */
 async function approve({ id }) {
-  const done = await post('requests/{id}/approve', { id });
+  const done = await post('requests/{id}/approve', { id, seen: UNVERSIONED });
   if (done.status === 'pending') {
     toast('Your approval is recorded. The request waits for more.');
     return;
@@ -70,7 +70,7 @@ const askDeny = (request) =>
     cancel: 'Keep it pending',
     confirm: 'Deny the request',
     async run({ reason }) {
-      await post('requests/{id}/deny', { id: request.id }, { note: reason });
+      await post('requests/{id}/deny', { id: request.id, seen: UNVERSIONED }, { note: reason });
       toast('The request is denied.');
     },
   });

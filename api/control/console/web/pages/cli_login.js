@@ -1,7 +1,7 @@
 // The page on which a person hands their session to `halo login`.
 
 import { href } from '../lib/address.js';
-import { post } from '../lib/api.js';
+import { UNVERSIONED, post } from '../lib/api.js';
 import { find, h, valuesOf } from '../lib/dom.js';
 import { paint, state } from '../lib/state.js';
 import { facts, field, head, mistake, note, say, time } from '../ui/parts.js';
@@ -31,13 +31,13 @@ async function advance(work) {
 const lookUp = async (code) => ({
   // The server ignores other characters, so a link could use them to put words on the page.
   code: code.replace(/[^A-Za-z-]/g, '').toUpperCase(),
-  login: await post('cli-logins/lookup', {}, { code }),
+  login: await post('cli-logins/lookup', { seen: UNVERSIONED }, { code }),
 });
 
 /** @param {'confirm' | 'deny'} outcome */
 const decide = (outcome) =>
   advance(async () => {
-    await post(`cli-logins/${outcome}`, {}, { code: step.code });
+    await post(`cli-logins/${outcome}`, { seen: UNVERSIONED }, { code: step.code });
     return { outcome };
   });
 

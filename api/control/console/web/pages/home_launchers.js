@@ -1,7 +1,7 @@
 // The part of My tools that sets up a laptop or a managed environment.
 
 import { here } from '../lib/address.js';
-import { post } from '../lib/api.js';
+import { UNVERSIONED, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { paint, state } from '../lib/state.js';
 import { action, copyable } from '../ui/buttons.js';
@@ -23,7 +23,7 @@ let countdown = 0;
 
 /** @param {string} launcher @param {number} devicesBefore */
 async function launch(launcher, devicesBefore) {
-  const answer = await post('launch/{launcher}', { launcher });
+  const answer = await post('launch/{launcher}', { launcher, seen: UNVERSIONED });
   const endsAt = Date.now() + 1000 * (answer.ttlSeconds ?? 0);
   launches.set(launcher, { ...answer, endsAt, devicesBefore });
 }

@@ -1,6 +1,6 @@
 // Lists, creates and revokes the service tokens of scripts and adapters.
 
-import { get, post } from '../lib/api.js';
+import { UNVERSIONED, get, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { some, tenantText } from '../lib/format.js';
 import { dimensionFields, loadTenants, typedTenant } from '../shared/tenants.js';
@@ -124,7 +124,7 @@ async function askCreation() {
     fields: ({ role }) => tokenFields(role, kinds, known),
     cancel: 'Cancel',
     confirm: 'Create the token',
-    run: async (values) => showOnce(await post('service-tokens', {}, orderOf(values, kinds))),
+    run: async (values) => showOnce(await post('service-tokens', { seen: UNVERSIONED }, orderOf(values, kinds))),
   });
 }
 
@@ -145,7 +145,7 @@ const askRevocation = ({ id, name }) =>
     confirm: 'Revoke the token',
     danger: true,
     async run({ reason }) {
-      await post('service-tokens/{id}/revoke', { id }, { reason });
+      await post('service-tokens/{id}/revoke', { id, seen: UNVERSIONED }, { reason });
       toast(`The token of ${name} is revoked.`);
     },
   });

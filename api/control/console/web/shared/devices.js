@@ -1,6 +1,6 @@
 // The state of devices, and their revocation.
 
-import { post } from '../lib/api.js';
+import { UNVERSIONED, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { age, sentence } from '../lib/format.js';
 import { may, state } from '../lib/state.js';
@@ -65,7 +65,7 @@ const askRevoke = (one, route) =>
     confirm: 'Revoke the device',
     danger: true,
     async run({ reason }) {
-      await post(route, { id: one.device.id }, { reason });
+      await post(route, { id: one.device.id, seen: UNVERSIONED }, { reason });
       toast([h('bdi', nameOf(one)), ' is revoked.']);
     },
   });

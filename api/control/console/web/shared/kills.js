@@ -1,6 +1,6 @@
 // Kills and restores an experiment or a toggle.
 
-import { post } from '../lib/api.js';
+import { UNVERSIONED, get, post } from '../lib/api.js';
 import { people } from '../lib/format.js';
 import { may, state } from '../lib/state.js';
 import { action } from '../ui/buttons.js';
@@ -13,18 +13,33 @@ export const mayKill = () => may('operate') && state.me.features.killSwitch;
 /** @type {Status} */
 export const SPEED = ['busy', 'Gateways follow within 10 seconds, and devices within a minute.'];
 
-/** @param {KillTarget} target @param {string} reason */
-async function restore({ kind, name }, reason) {
-  await post(`${kind}s/{name}/unkill`, { name }, { reason });
+/**
+ * The time of a kill is its version.
+ * @param {KillTarget} target @param {Api['ToggleKill']} killed @param {string} reason
+ */
+async function restore({ kind, name }, killed, reason) {
+  await post(`${kind}s/{name}/unkill`, { name, seen: `"${killed.at}"` }, { reason });
   toast(`${name} is restored.`);
 }
 
-/** @param {KillTarget} target @param {string} reason */
-export async function kill({ kind, name }, reason) {
-  const { changed } = await post(`${kind}s/{name}/kill`, { name }, { reason });
-  const run = () => restore({ kind, name }, 'The kill was undone at once.');
-  if (changed) toast(`${name} is killed.`, { label: 'Restore', run });
-  else toast(`Somebody else has already killed ${name}.`);
+/** @param {KillTarget} target */
+async function killInForce({ kind, name }) {
+  const key = kind === 'toggle' ? `toggle:${name}` : name;
+  return (await get('killswitch')).killed.find(({ experiment }) => experiment === key);
+}
+
+/**
+ * A kill is never refused because of what has changed.
+ * @param {KillTarget} target @param {string} reason
+ */
+export async function kill(target, reason) {
+  const { kind, name } = target;
+  const { changed } = await post(`${kind}s/{name}/kill`, { name, seen: UNVERSIONED }, { reason });
+  if (!changed) return toast(`Somebody else has already killed ${name}.`);
+  const made = await killInForce(target).catch(() => undefined);
+  if (made?.by !== state.me.id || made.reason !== reason) return toast(`${name} is killed.`);
+  const run = () => restore(target, made, 'The kill was undone at once.');
+  return toast(`${name} is killed.`, { label: 'Restore', run });
 }
 
 /** @param {KillTarget} target */
@@ -52,11 +67,12 @@ const askKill = (target) =>
     run: ({ reason }) => kill(target, reason),
   });
 
-/** @param {KillTarget} target */
-const askRestore = (target) =>
+/** @param {KillTarget} target @param {Api['ToggleKill']} killed */
+const askRestore = (target, killed) =>
   ask({
     title: `Restore ${target.name}?`,
     effects: [
+      ['kill', killReason(killed)],
       ['warn', `The ${target.kind} applies again for ${whom(target)}.`],
       SPEED,
       ['ok', 'You can kill it again at any time.'],
@@ -64,14 +80,14 @@ const askRestore = (target) =>
     reason: 'The audit log keeps this',
     cancel: 'Keep it killed',
     confirm: `Restore ${target.name}`,
-    run: ({ reason }) => restore(target, reason),
+    run: ({ reason }) => restore(target, killed, reason),
   });
 
 /** @param {KillTarget} target @param {Api['ToggleKill']} [killed] */
 export const killButton = (target, killed) =>
   mayKill() &&
   (killed
-    ? action('Restore…', () => askRestore(target), { of: target.name })
+    ? action('Restore…', () => askRestore(target, killed), { of: target.name })
     : action('Kill…', () => askKill(target), { look: 'bad', of: target.name }));
 
 /** @param {Api['ToggleKill']} killed */

@@ -1,6 +1,6 @@
 // Lists and makes revocations of the credentials that Halo signs.
 
-import { post } from '../lib/api.js';
+import { UNVERSIONED, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { date } from '../lib/format.js';
 import { ask } from '../ui/dialog.js';
@@ -68,7 +68,7 @@ export const askRevocation = (user) =>
     confirm: 'Revoke the credentials',
     danger: true,
     async run({ selector = 'subject', target = user, reason }) {
-      await post('revocations', {}, { [selector]: target, reason });
+      await post('revocations', { seen: UNVERSIONED }, { [selector]: target, reason });
       toast(`The revocation of ${target} is in force.`);
     },
   });

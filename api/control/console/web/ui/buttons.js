@@ -8,7 +8,8 @@ import { toast, toastFailure } from './toast.js';
 const running = new Set();
 
 /**
- * The button is off while the server is away, and while its action runs.
+ * Every button of a page that leads to a write is made here. It is off while the server is away,
+ * while its action runs, and while it stays on the page only so that nothing moves (lib/steady.js).
  * @param {string} label
  * @param {() => Promise<unknown> | void} run It opens a dialog, or makes the change itself.
  * @param {{look?: 'go' | 'bad' | 'busy', of?: string}} options `of` names the button's row.
@@ -27,6 +28,9 @@ export function action(label, run, { look, of } = {}) {
   return h(
     `button.btn.${look ?? ''}`,
     {
+      // An element never becomes another action's button, not even between press and release.
+      key: id,
+      'data-action': label,
       onclick,
       disabled: state.connection === 'lost',
       'aria-disabled': running.has(id),

@@ -1,12 +1,13 @@
 // The menu, the top bar and the notices around every page.
 
 import { currentRoute, href } from '../lib/address.js';
-import { post } from '../lib/api.js';
+import { UNVERSIONED, post } from '../lib/api.js';
 import { find, h } from '../lib/dom.js';
 import { capital, clock, count, grantText, number } from '../lib/format.js';
 import { shown } from '../lib/loader.js';
 import { mayOpen, menu, pageAt } from '../lib/routes.js';
 import { may, signal, state, stored } from '../lib/state.js';
+import { isWaiting, showWaiting, steady } from '../lib/steady.js';
 import { demoBanner } from './demo.js';
 import { showKeys } from './keyboard.js';
 import { icon, link, note, quote, say, status, time } from './parts.js';
@@ -84,7 +85,7 @@ function themeChoice(theme) {
 }
 
 const logOut = () =>
-  post('/auth/logout').then(
+  post('/auth/logout', { seen: UNVERSIONED }).then(
     () => signal('unauthorized'),
     (error) => toastFailure(error, 'You are still logged in.'),
   );
@@ -182,6 +183,25 @@ function freezeBanner() {
   );
 }
 
+/** @param {import('../lib/steady.js').Content} content */
+const layOut = ({ notices, view }) => [
+  h('div', { role: 'status' }, notices),
+  h('div', { key: shown.place }, view()),
+];
+
+function page() {
+  const notices = [demoBanner(), notice(), lossBanner(), freezeBanner()];
+  const children = steady({ address: shown.address, notices, view: shown.view }, layOut);
+  return [
+    h(
+      'section.outdated',
+      { 'aria-label': 'Updates', 'aria-live': 'polite' },
+      isWaiting() && h('button.btn.go', { onclick: showWaiting }, 'This page has changed. Show it'),
+    ),
+    h('main.page', { 'aria-busy': shown.isLoading && !state.unasked }, children),
+  ];
+}
+
 export const frame = () =>
   h(
     'div.frame',
@@ -196,11 +216,6 @@ export const frame = () =>
         h('p.live', connection()),
         userMenu(),
       ),
-      h(
-        'main.page',
-        { 'aria-busy': shown.isLoading && !state.unasked },
-        h('div', { role: 'status' }, demoBanner(), notice(), lossBanner(), freezeBanner()),
-        h('div', { key: shown.place }, shown.view()),
-      ),
+      page(),
     ),
   );

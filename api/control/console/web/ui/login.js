@@ -1,9 +1,10 @@
 // The login card. Both ways to log in lead back to the address that was asked for.
 
 import { ROOT } from '../lib/address.js';
-import { post } from '../lib/api.js';
+import { UNVERSIONED, post } from '../lib/api.js';
 import { h, valuesOf } from '../lib/dom.js';
-import { paint, stored } from '../lib/state.js';
+import { unsavedDraft } from '../lib/drafts.js';
+import { paint, signal, stored } from '../lib/state.js';
 import { empty, field, mistake } from './parts.js';
 import { brand, explain } from './states.js';
 
@@ -14,14 +15,16 @@ export function loginCard({ oidc, token }, hasEnded) {
   /** @param {SubmitEvent} event */
   const onsubmit = (event) => {
     event.preventDefault();
-    post('/auth/token', {}, valuesOf(event.target)).then(
-      () => location.reload(),
+    post('/auth/token', { seen: UNVERSIONED }, valuesOf(event.target)).then(
+      () => (unsavedDraft() ? signal('login') : location.reload()),
       (error) => {
         failure = explain(error);
         paint();
       },
     );
   };
+  // The provider's pages would replace this one, and the draft with it.
+  const target = unsavedDraft() && '_blank';
   const onclick = () => stored('sessionStorage', 'address', location.hash);
   return () =>
     h(
@@ -29,8 +32,9 @@ export function loginCard({ oidc, token }, hasEnded) {
       brand(),
       h('h1', { tabindex: -1 }, 'Log in'),
       hasEnded && h('p.soft', 'Your session has ended. Log in to return to your page.'),
+      target && h('p.soft', 'What you typed is kept for as long as this tab stays open.'),
       oidc &&
-        h('a.btn.go', { href: `${ROOT}/auth/login`, onclick }, 'Log in with your company account'),
+        h('a.btn.go', { href: `${ROOT}/auth/login`, target, onclick }, 'Log in with your company account'),
       token &&
         h(
           'form.stack',
