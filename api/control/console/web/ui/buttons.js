@@ -12,7 +12,7 @@ const running = new Set();
  * while its action runs, and while it stays on the page only so that nothing moves (lib/steady.js).
  * @param {string} label
  * @param {() => Promise<unknown> | void} run It opens a dialog, or makes the change itself.
- * @param {{look?: 'go' | 'bad' | 'busy', of?: string}} options `of` names the button's row.
+ * @param {{look?: 'go' | 'bad' | 'busy' | 'link', of?: string}} options `of` names the row.
  */
 export function action(label, run, { look, of } = {}) {
   const id = `${label} ${of}`;
@@ -26,7 +26,7 @@ export function action(label, run, { look, of } = {}) {
     refresh();
   };
   return h(
-    `button.btn.${look ?? ''}`,
+    look === 'link' ? 'button.link' : `button.btn.${look ?? ''}`,
     {
       // An element never becomes another action's button, not even between press and release.
       key: id,
