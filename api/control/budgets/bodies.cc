@@ -173,7 +173,7 @@ std::optional<Response> ReadUsageReport(const Request& request, UsageReport& rep
   BudgetBody body(request);
   report.batch = body.Bytes(body, "batch");
   body.Require(!report.batch.empty() && report.batch.size() <= 64,
-               "batch id required (<=64 chars)");
+               "batch id required (at most 64 bytes)");
   if (!body.Has("records")) {
     body.RefuseInPlaceOf("records", body.Unknown({"batch"}, JsonFields::ExtraTexts::kIgnore));
   }

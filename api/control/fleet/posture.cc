@@ -113,7 +113,7 @@ Response PostureWithoutStore(const Fleet& fleet) {
 ReadAnswer ShowPosture(const Fleet& fleet, const Call& call, const ProvenView& view) {
   const std::string_view subject = QueryValue(*call.request, "subject").value_or("");
   if (subject.empty() || subject.size() > 256) {
-    return ControlError(400, "subject required (<=256 chars)");
+    return ControlError(400, "subject required (at most 256 bytes)");
   }
   const absl::StatusOr<FleetView> state = FleetView::Of(view.ptr(), fleet.provisioning);
   if (!state.ok()) {

@@ -55,7 +55,7 @@ projections::NewReport ReadHostReport(const JsonFields& body) {
 // Returns the text of the 422, or nothing.
 std::string ExcessOf(const projections::NewReport& report) {
   if (report.hostname.empty() || report.hostname.size() > 253) {
-    return "hostname required (<=253 chars)";
+    return "hostname required (at most 253 bytes)";
   }
   if (report.digest.size() > 256) {
     return "field too long: digest may have 256 bytes";

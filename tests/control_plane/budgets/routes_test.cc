@@ -94,8 +94,8 @@ TEST_P(BudgetTest, GV13ARefusedBatchCountsNothingAndKeepsItsId) {
   for (const auto& [record, said] : refused) {
     EXPECT_THAT(Use(a(), id, R"({"usd":1},)" + record).Said(), testing::StartsWith(said));
   }
-  EXPECT_EQ(Use(a(), id + "i").Said(), "422 batch id required (<=64 chars)");
-  EXPECT_EQ(Use(a(), "").Said(), "422 batch id required (<=64 chars)");
+  EXPECT_EQ(Use(a(), id + "i").Said(), "422 batch id required (at most 64 bytes)");
+  EXPECT_EQ(Use(a(), "").Said(), "422 batch id required (at most 64 bytes)");
   EXPECT_EQ(Check(a(), text(8 << 20)).status, 413);
   EXPECT_EQ(Check(a(), "").status, 400);
   Use(a(), id,

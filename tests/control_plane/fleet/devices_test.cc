@@ -57,7 +57,7 @@ TEST_P(DeviceTest, M11TheRingFollowsThePolicy) {
 TEST_P(DeviceTest, M12PostureNamesTheFirstFault) {
   StartTwo();
   const auto reason = [this] { return AskPosture(b(), "Alice@Example.com").At("/reason"); };
-  EXPECT_EQ(AskPosture(b(), "").Said(), "400 subject required (<=256 chars)");
+  EXPECT_EQ(AskPosture(b(), "").Said(), "400 subject required (at most 256 bytes)");
   EXPECT_THAT(reason(), HasSubstr("no enrolled device"));
   Device first = Enroll();
   EXPECT_THAT(reason(), HasSubstr("has never reported"));

@@ -38,7 +38,7 @@ TEST_P(HostReportTest, C10ABadReportIsRefusedWithItsCause) {
   EXPECT_EQ(said(text("extra", (1 << 20) - 32)), "204");
   EXPECT_EQ(said(text("extra", (1 << 20) - 31)), "413 report exceeds 1 MiB");
   EXPECT_EQ(a().Post("/api/v1/fleet/report", "{}", Bearer(kFleetToken)).Said(),
-            "422 hostname required (<=253 chars)");
+            "422 hostname required (at most 253 bytes)");
   for (const auto& [name, limit] :
        std::map<std::string, std::size_t>{{"digest", 256}, {"ring", 128}}) {
     EXPECT_EQ(said(text(name, limit)), "204");
