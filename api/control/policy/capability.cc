@@ -17,12 +17,11 @@ Read PolicyRead(Provisioning provisioning, const std::function<Response(const Po
   };
   const auto answer = [show, provisioning](const Call& call, const LatestView& view) -> ReadAnswer {
     return [show, provisioning, call, view](const std::function<bool()>& /*gone*/) {
-      const auto groups = GroupsInQuery(*call.request, provisioning, *view.ptr());
-      if (!groups.ok()) {
+      const auto user = UserInQuery(*call.request, provisioning, *view.ptr());
+      if (!user.ok()) {
         return StateUnavailable();
       }
-      Response response =
-          show({*call.request, call.caller, *call.policy.good, view, call, *groups});
+      Response response = show({*call.request, call.caller, *call.policy.good, view, call, *user});
       if (GUARD_AGAINST("policy.stale-header", call.policy.is_stale)) {
         response.With("X-Policy-Stale", "1");
       }

@@ -1,5 +1,7 @@
 #include "api/control/policy/handlers.h"
 
+#include <algorithm>
+
 #include "api/common/typed_groups.h"
 #include "api/http/problem.h"
 #include "api/identity/user_id.h"
@@ -10,17 +12,31 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 #include "engine/base/utf8.h"
+#include "projections/fleet/devices.h"
 
 namespace api {
 
-absl::StatusOr<policy::Names> GroupsInQuery(const Request& request, Provisioning provisioning,
-                                            const engine::View& view) {
+absl::StatusOr<AskedUser> UserInQuery(const Request& request, Provisioning provisioning,
+                                      const engine::View& view) {
   const std::vector<std::string_view> values = request.QueryAll("groups");
-  policy::Names groups = TypedGroups({values.begin(), values.end()});
-  if (const auto user = QueryValue(request, "user"); user && groups.empty()) {
-    RETURN_IF_ERROR(provisioning.Admits(view, *user, &groups).status());
+  AskedUser user{std::string(QueryValue(request, "user").value_or("")),
+                 TypedGroups({values.begin(), values.end()})};
+  if (user.id.empty() || !user.groups.empty()) {
+    return user;
   }
-  return groups;
+  if (values.empty()) {
+    ASSIGN_OR_RETURN(const auto* devices, engine::ImageIn<projections::Devices>(view));
+    const std::vector<const schemas::Device*> own = devices->OfUser(CanonicalUser(user.id));
+    if (own.empty()) {
+      // The directory has the groups that the user's first login will bring.
+      provisioning.is_authoritative = true;
+    } else {
+      const schemas::Device* newest = std::ranges::max(own, {}, &schemas::Device::created_at);
+      user = {newest->user()->str(), projections::TextsOf(*newest->groups())};
+    }
+  }
+  RETURN_IF_ERROR(provisioning.CorrectGroups(view, user.id, user.groups));
+  return user;
 }
 
 Response ListHarnesses(const Call& /*call*/) {
@@ -42,7 +58,7 @@ Response ShowPolicy(const PolicyCall& call) {
 }
 
 Response ShowAssignment(Authorizer& authorizer, const PolicyCall& call) {
-  const std::string_view user = QueryValue(call.request, "user").value_or("");
+  const std::string_view user = call.user.id;
   if (user.empty() || engine::CountCharacters(user) > 256) {
     return ControlError(400, "user required (<=256 chars)");
   }
@@ -53,8 +69,8 @@ Response ShowAssignment(Authorizer& authorizer, const PolicyCall& call) {
   Response response;
   JsonWriter json(response.body);
   if (GUARD("whoami.own-groups", may_read)) {
-    WriteAssignment(call.policy, user, call.groups, json,
-                    NearMisses(call.policy, user, call.groups));
+    WriteAssignment(call.policy, user, call.user.groups, json,
+                    NearMisses(call.policy, user, call.user.groups));
   } else {
     // Hashes take an id as it is spelled, so only the caller's own spelling gives the true ring.
     WriteAssignment(call.policy, call.caller.actor, call.caller.groups, json);

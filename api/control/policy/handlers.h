@@ -10,6 +10,12 @@
 
 namespace api {
 
+// The user whom a request asks about. The id is empty if it names none.
+struct AskedUser {
+  std::string id;
+  policy::Names groups;
+};
+
 // A request to a server that has loaded a policy.
 struct PolicyCall {
   const Request& request;
@@ -17,7 +23,7 @@ struct PolicyCall {
   const policy::Policy& policy;
   const LatestView& view;
   const Call& admitted;
-  const policy::Names& groups;  // See GroupsInQuery.
+  const AskedUser& user;  // See UserInQuery.
 };
 
 Response ListHarnesses(const Call& call);
@@ -32,10 +38,12 @@ Response ListToggles(bool has_kill_key, const PolicyCall& call);
 Response ShowToggle(Store& store, const PolicyCall& call);
 Response ShowExperimentHistory(Store& store, const PolicyCall& call);
 
-// Returns the groups of the parameter `user`: the names in the parameters `groups`, or else those
-// of an authoritative directory. Commas separate names, unless the value is an LDAP name or a
-// backslash comes before the comma.
-absl::StatusOr<policy::Names> GroupsInQuery(const Request& request, Provisioning provisioning,
-                                            const engine::View& view);
+// Returns the parameters `user` and `groups`. Commas separate the names of groups, unless the value
+// is an LDAP name or a backslash comes before the comma.
+//
+// Without the parameter `groups`, the user is taken as Halo knows them: with the spelling and the
+// groups of their newest device, or else with those of the directory.
+absl::StatusOr<AskedUser> UserInQuery(const Request& request, Provisioning provisioning,
+                                      const engine::View& view);
 
 }  // namespace api

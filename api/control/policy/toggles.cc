@@ -141,9 +141,8 @@ struct PreviewSubject {
 };
 
 // Writes the member `subject`, and returns it.
-PreviewSubject WritePreviewSubject(const PolicyCall& call, std::string_view user,
-                                   JsonWriter& json) {
-  const policy::Names& groups = call.groups;
+PreviewSubject WritePreviewSubject(const PolicyCall& call, JsonWriter& json) {
+  const auto& [user, groups] = call.user;
   const policy::Ring* assigned = policy::RingOf(call.policy, user, groups);
   const std::string_view own = assigned == nullptr ? std::string_view() : assigned->name;
   const std::string ring(QueryValue(call.request, "ring").value_or(own));
@@ -198,7 +197,7 @@ Response ListToggles(bool has_kill_key, const PolicyCall& call) {
   json.EndArray();
   json.Key("killEnabled").Bool(has_kill_key);
   if (user) {
-    const auto subject = WritePreviewSubject(call, *user, json.Key("preview").BeginObject());
+    const auto subject = WritePreviewSubject(call, json.Key("preview").BeginObject());
     json.Key("decisions").BeginArray();
     for (const policy::Toggle& toggle : call.policy.toggles) {
       const bool is_killed = (*kills)->Find("toggle:" + toggle.name) != nullptr;
@@ -232,8 +231,8 @@ Response ShowToggle(Store& store, const PolicyCall& call) {
   if (!history.ok()) {
     return HistoryFailure(call.request, history);
   }
-  if (const auto user = QueryValue(call.request, "user")) {
-    const auto subject = WritePreviewSubject(call, *user, json.Key("preview").BeginObject());
+  if (!call.user.id.empty()) {
+    const auto subject = WritePreviewSubject(call, json.Key("preview").BeginObject());
     WritePreviewDecision(*toggle, subject, kill != nullptr, json.Key("decision"));
     json.EndObject();
   }

@@ -13,9 +13,11 @@ export const lists = ['killswitch'];
 /** @param {Route} route */
 export async function load({ query }) {
   const other = may('read') && query.user?.trim();
+  const isOwn = !other || other.toLowerCase() === state.me.id.toLowerCase();
+  // Without groups, the server takes those that it knows of the user.
   const who = await get('whoami', {
-    user: other || state.me.id,
-    groups: groupsIn(query.groups) ?? (other ? [] : escapeGroups(state.me.groups)),
+    user: isOwn ? state.me.id : other,
+    groups: groupsIn(query.groups) ?? (isOwn ? escapeGroups(state.me.groups) : []),
   });
   const kills = may('read') ? await get('killswitch') : undefined;
   return () => [

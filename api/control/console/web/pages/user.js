@@ -7,7 +7,6 @@ import { age, number } from '../lib/format.js';
 import { may, state } from '../lib/state.js';
 import { limitText, spend, standing } from '../shared/budgets.js';
 import { deviceRows, goodStanding, reasonText, revokeButton } from '../shared/devices.js';
-import { groupsText } from '../shared/groups.js';
 import { requestTimeline } from '../shared/requests.js';
 import { askRevocation, revocationRows } from '../shared/revocations.js';
 import { action } from '../ui/buttons.js';
@@ -127,7 +126,7 @@ function groupFacts({ groups, directory }) {
 /** @param {Route} route */
 export async function load({ id }) {
   const user = await get('users/{id}', { id, posture: true });
-  const { ring, groups, devices, posture, sessions, revocations, requests } = user;
+  const { ring, devices, posture, sessions, revocations, requests } = user;
   const { features } = state.me;
   const counters = features.budgets ? await readSpend(user.id) : undefined;
   const live = devices.filter(({ device }) => !device.revoked && age(device.expiresAt) < 0).length;
@@ -165,7 +164,7 @@ export async function load({ id }) {
       ],
       [
         facts({
-          Ring: ring && link(href('debug', '', { user: id, groups: groupsText(groups) }), ring),
+          Ring: ring && link(href('debug', '', { user: id }), ring),
           ...groupFacts(user),
           'Audit log': may('audit') && link(href('audit', '', { actor: id }), 'What they did'),
         }),

@@ -15,9 +15,6 @@ export const escapeGroups = (names) =>
     return name.replaceAll(',', '\\,') + (name.includes('=') ? ',' : '');
   });
 
-/** Returns the text of the field. @param {string[]} names */
-export const groupsText = (names) => escapeGroups(names).join('; ');
-
 /** Returns the values of the parameter `groups`. @param {string} [text] The text of the field. */
 export const groupsIn = (text) => text?.split('; ');
 
