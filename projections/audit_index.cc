@@ -49,12 +49,14 @@ std::uint64_t AuditHashPrefix(std::string_view hash) {
 
 }  // namespace
 
-bool AuditFilter::Matches(const engine::AuditDraft& entry) const {
-  return (!actor || entry.actor == *actor) && (!action || entry.action == *action) &&
-         (!target || entry.target == *target) &&
+bool AuditFilter::Matches(const engine::AuditDraft& entry,
+                          std::span<const std::string> names) const {
+  return (!actor || entry.actor == *actor ||
+          std::ranges::find_first_of(names, actor_names) != names.end()) &&
+         (!action || entry.action == *action) && (!target || entry.target == *target) &&
          (!verb || entry.action == *verb || AfterLastMark(entry.action, '.') == *verb) &&
          (!about || entry.target == *about || AfterLastMark(entry.target, '/') == *about ||
-          AuditedName(entry) == *about);
+          AuditedName(entry) == *about || std::ranges::count(about_targets, entry.target) > 0);
 }
 
 void AuditIndex::Add(const engine::AuditEntry& entry, std::string_view hash) {
@@ -80,6 +82,15 @@ void AuditIndex::Add(const engine::AuditEntry& entry, std::string_view hash) {
     Append(blank, {.time = entry.time});
   }
   Append(seq, keys);
+}
+
+void AuditIndex::NameActor(std::string_view actor, std::span<const std::string> names) {
+  const std::uint32_t hash = AuditValueHash(actor);
+  const engine::MutexLock lock(mutex_);
+  named_actors_.insert(hash);
+  for (const std::string& name : names) {
+    actors_by_name_[AuditValueHash(name)].insert(hash);
+  }
 }
 
 void AuditIndex::StartAt(std::uint64_t first) {
@@ -157,18 +168,40 @@ bool AuditIndex::HasHash(std::uint64_t seq, std::string_view hash) const {
   return keys != nullptr && keys->hash == AuditHashPrefix(hash);
 }
 
+std::vector<std::uint32_t> AuditIndex::ActorsOf(const AuditFilter& filter) const {
+  std::vector<std::uint32_t> actors = {AuditValueHash(filter.actor.value_or(""))};
+  for (const std::string& name : filter.actor_names) {
+    if (const auto found = actors_by_name_.find(AuditValueHash(name));
+        found != actors_by_name_.end()) {
+      actors.insert(actors.end(), found->second.begin(), found->second.end());
+    }
+  }
+  return actors;
+}
+
+bool AuditIndex::HasUnnamedActors(const Block& block) const {
+  while (block.named < block.entries.size() &&
+         named_actors_.contains(block.entries[block.named].values[0])) {
+    ++block.named;
+  }
+  return block.named < block.entries.size();
+}
+
 std::vector<std::uint64_t> AuditIndex::Candidates(const AuditFilter& filter, std::uint64_t first,
                                                   std::uint64_t last) const {
-  const auto hash = [](const std::optional<std::string>& value) {
-    return value ? std::optional(AuditValueHash(*value)) : std::nullopt;
-  };
-  const std::array wanted = {hash(filter.actor), hash(filter.action), hash(filter.target)};
+  const std::uint32_t action = AuditValueHash(filter.action.value_or(""));
+  const std::uint32_t target = AuditValueHash(filter.target.value_or(""));
   const std::uint32_t verb = AuditWordHash(AfterLastMark(filter.verb.value_or(""), '.'));
   const std::uint32_t id = AuditWordHash(AfterLastMark(filter.about.value_or(""), '/'));
   const std::uint32_t name = AuditWordHash(filter.about.value_or(""));
-  const auto may_have_words = [&](const std::array<std::uint32_t, 3>& words) {
-    return words[0] == 0 || ((!filter.verb || words[0] == verb) &&
-                             (!filter.about || words[1] == id || words[2] == name));
+  std::set<std::uint32_t> about_targets;
+  for (const std::string& one : filter.about_targets) {
+    about_targets.insert(AuditValueHash(one));
+  }
+  const auto may_have_words = [&](const Keys& keys) {
+    return keys.words[0] == 0 || ((!filter.verb || keys.words[0] == verb) &&
+                                  (!filter.about || keys.words[1] == id || keys.words[2] == name ||
+                                   about_targets.contains(keys.values[2])));
   };
   const std::uint64_t start = BlockStart(first);
   engine::MutexLock lock(mutex_);
@@ -176,19 +209,24 @@ std::vector<std::uint64_t> AuditIndex::Candidates(const AuditFilter& filter, std
     return {};  // It was cut meanwhile.
   }
   const Block& block = blocks_.at(start);
-  const std::size_t bits = block.values.size();
-  for (const std::optional<std::uint32_t>& value : wanted) {
-    if (value && !(block.values[*value % bits] && block.values[(*value >> 16) % bits])) {
-      return {};
-    }
+  const auto may_be_in_block = [&bits = block.values](std::uint32_t value) {
+    return bits[value % bits.size()] && bits[(value >> 16) % bits.size()];
+  };
+  const std::vector<std::uint32_t> actors = ActorsOf(filter);
+  const bool takes_unnamed = !filter.actor_names.empty() && HasUnnamedActors(block);
+  if ((filter.actor && !takes_unnamed && std::ranges::none_of(actors, may_be_in_block)) ||
+      (filter.action && !may_be_in_block(action)) || (filter.target && !may_be_in_block(target))) {
+    return {};
   }
-  const auto fits = [](std::optional<std::uint32_t> want, std::uint32_t value) {
-    return !want || *want == value;
+  const auto may_be_actor = [&, &named = named_actors_](std::uint32_t actor) {
+    return !filter.actor || std::ranges::count(actors, actor) > 0 ||
+           (takes_unnamed && !named.contains(actor));
   };
   std::vector<std::uint64_t> found;
   for (std::uint64_t seq = first; seq <= last; ++seq) {
     const Keys& keys = block.entries[seq - start];
-    if (may_have_words(keys.words) && std::ranges::equal(wanted, keys.values, fits)) {
+    if (may_have_words(keys) && (!filter.action || keys.values[1] == action) &&
+        (!filter.target || keys.values[2] == target) && may_be_actor(keys.values[0])) {
       found.push_back(seq);
     }
   }

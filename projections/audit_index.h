@@ -18,6 +18,8 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,10 +40,15 @@ struct AuditFilter {
   std::optional<std::string> verb = {};
   // The target, its part after the last slash, or the detail `name`.
   std::optional<std::string> about = {};
+  // An actor who goes by one of these names counts as `actor`.
+  std::vector<std::string> actor_names = {};
+  // These targets count as `about`.
+  std::vector<std::string> about_targets = {};
 
   bool has_words() const { return verb || about; }
   bool empty() const { return !actor && !action && !target && !has_words(); }
-  bool Matches(const engine::AuditDraft& entry) const;
+  // `names` are those that the entry's actor goes by.
+  bool Matches(const engine::AuditDraft& entry, std::span<const std::string> names = {}) const;
 };
 
 class AuditIndex {
@@ -54,6 +61,10 @@ class AuditIndex {
   // Adds a verified entry with its AuditHash. Does nothing unless it is the next one of its block,
   // or is indexed without its words.
   void Add(const engine::AuditEntry& entry, std::string_view hash);
+
+  // Notes the names that an actor goes by. Until then, all of the actor's entries are candidates
+  // for a filter with `actor_names`. Snapshots do not keep the names.
+  void NameActor(std::string_view actor, std::span<const std::string> names);
 
   // Forgets the entries before `first`, which a cut has taken.
   void StartAt(std::uint64_t first);
@@ -100,15 +111,23 @@ class AuditIndex {
     std::vector<Keys> entries;  // Never empty.
     std::bitset<16384> values;  // Each half of a value's hash sets one bit.
     engine::Timestamp earliest;
-    std::size_t latest = 0;  // The last entry that has the greatest time.
+    std::size_t latest = 0;         // The last entry that has the greatest time.
+    mutable std::size_t named = 0;  // So many entries from the start have actors with names.
   };
 
   void Append(std::uint64_t seq, const Keys& keys) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
   const Keys* Find(std::uint64_t seq) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // Returns the hashes of the filter's actor, and of the actors who are known to count as it.
+  std::vector<std::uint32_t> ActorsOf(const AuditFilter& filter) const
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  bool HasUnnamedActors(const Block& block) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   mutable engine::Mutex mutex_;
   std::uint64_t first_ ABSL_GUARDED_BY(mutex_) = 1;
   std::map<std::uint64_t, Block> blocks_ ABSL_GUARDED_BY(mutex_);  // By their first `seq`.
+  // These two have only hashes.
+  std::set<std::uint32_t> named_actors_ ABSL_GUARDED_BY(mutex_);
+  std::map<std::uint32_t, std::set<std::uint32_t>> actors_by_name_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace projections

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "api/common/json.h"
+#include "api/control/audit_names.h"
 #include "api/control/audit_page.h"
 #include "api/control/handlers.h"
 #include "engine/base/guard.h"
@@ -43,7 +44,8 @@ ReadAnswer ListAudit(ControlSetup setup, Store& store, AuditMonitor& monitor, co
                      const LatestView& view) {
   return [&store, &monitor, view, request = call.request,
           serves_fleet = setup.ServesFleet(call)](const auto& /*gone*/) {
-    const AuditQuery query = *ParseAuditQuery(*request);
+    AuditQuery query = *ParseAuditQuery(*request);
+    AddOtherNames(*store.main().Last(), query);
     auto page = ReadAuditPage(query, *view.ptr()->Find(schemas::kAuditStream), store.journal(),
                               request->deadline());
     if (!page.ok()) {

@@ -8,6 +8,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/control/audit_names.h"
 #include "api/dispatch/parameters.h"
 #include "engine/audit_chain.h"
 #include "engine/base/guard.h"
@@ -237,7 +238,7 @@ class AuditSearch {
     return absl::OkStatus();
   }
 
-  // Adds the matching entries of a range. REQUIRES: the page has room for them.
+  // Adds the matching entries of a range, while the page has room.
   absl::Status Take(std::uint64_t first, std::uint64_t last) {
     ASSIGN_OR_RETURN(Entries entries,
                      query_.empty() ? ReadLinked(first, last) : reader_.Read(first, last));
@@ -246,7 +247,7 @@ class AuditSearch {
     }
     for (const Entry& entry : entries) {
       ASSIGN_OR_RETURN(const bool matches, Matches(entry));
-      if (matches) {
+      if (matches && Room() > 0) {
         page_.entries.push_back(entry.payload);
         page_.next = std::max(page_.next, entry.seq);
       }
@@ -259,7 +260,12 @@ class AuditSearch {
       return true;
     }
     ASSIGN_OR_RETURN(const auto decoded, DecodeIndexed(entry));
-    return query_.Matches(decoded.what);
+    if (query_.actor_names.empty()) {
+      return query_.Matches(decoded.what);
+    }
+    const std::vector<std::string> names = NamesOfActor(decoded.what.actor);
+    trail_.index().NameActor(decoded.what.actor, names);
+    return query_.Matches(decoded.what, names);
   }
 
   absl::StatusOr<engine::AuditEntry> DecodeIndexed(const Entry& entry) const {

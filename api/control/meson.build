@@ -4,7 +4,7 @@ foreach folder : ['shared', 'policy', 'releases', 'fleet', 'people', 'tokens', '
                   'erasure', 'recovery', 'enforcement', 'store', 'kinds', 'leases']
   subdir(folder)
 endforeach
-top_sources = files('audit.cc', 'audit_monitor.cc', 'audit_page.cc',
+top_sources = files('audit.cc', 'audit_monitor.cc', 'audit_names.cc', 'audit_page.cc',
   'capability.cc', 'expected_head.cc', 'kill.cc', 'kill_push.cc', 'kill_room.cc',
   'kill_signer.cc', 'signed_routes.cc', 'streams.cc')
 

@@ -283,11 +283,13 @@ class LongAuditTest : public AuditPageTest {
     EXPECT_EQ(projection_.Publish()->StateDigest(), image->StateDigest());
   }
 
-  std::vector<std::uint64_t> Find(const std::string& query) {
+  std::vector<std::uint64_t> Find(const std::string& query,
+                                  const std::vector<std::string>& actor_names = {}) {
     engine::StreamView view;
     view.image = projection_.Publish();
     journal_.reads = 0;
-    const auto parsed = ParseAuditQuery(*MakeRequest("GET", "/api/v1/audit?" + query));
+    auto parsed = ParseAuditQuery(*MakeRequest("GET", "/api/v1/audit?" + query));
+    parsed->actor_names = actor_names;
     const AuditPage page = ReadAuditPage(*parsed, view, journal_, support::Soon()).value();
     EXPECT_EQ(page.verify_error, "");
     return Seqs(page);
@@ -310,6 +312,18 @@ TEST_F(LongAuditTest, AFilterReadsOnlyWhatItFinds) {
     EXPECT_THAT(Find("actor=ann&until=1027&limit=3"), ElementsAre(1020, 1023, 1026));
     EXPECT_THAT(Find("since=1023&limit=2"), ElementsAre(1024, 1025));
     EXPECT_THAT(Find("since=1970-01-02T00:00:00Z&limit=1"), ElementsAre(1441));
+    Restart(Saved::kWhole);
+  }
+}
+
+TEST_F(LongAuditTest, TheNamesOfActorsAreReadOnceAfterAStart) {
+  for (int start = 0; start < 2; ++start) {
+    for (int search = 0; search < 2; ++search) {
+      EXPECT_THAT(Find("actor=ANN&until=1027&limit=3", {"ann"}), ElementsAre(1020, 1023, 1026));
+      EXPECT_THAT(Find("actor=ANN&since=0&limit=2", {"ann"}), ElementsAre(3, 6));
+    }
+    EXPECT_THAT(Find("actor=Eve", {"eve"}), ElementsAre());
+    EXPECT_EQ(journal_.reads, 0);
     Restart(Saved::kWhole);
   }
 }

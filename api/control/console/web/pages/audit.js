@@ -5,6 +5,7 @@ import { get } from '../lib/api.js';
 import { h, inputOf } from '../lib/dom.js';
 import { clock, count, date, number, sentence } from '../lib/format.js';
 import { may, state } from '../lib/state.js';
+import { rangeEnd } from '../shared/audit_range.js';
 import { PERIODS, exportButton, searchOf } from '../shared/audit_search.js';
 import { copyButton } from '../ui/buttons.js';
 import { filters, noMatch, textFilter } from '../ui/filters.js';
@@ -24,7 +25,7 @@ import {
   time,
 } from '../ui/parts.js';
 import { table } from '../ui/table.js';
-import { timeInput, utcOf, zone } from '../ui/time_input.js';
+import { zone } from '../ui/time_input.js';
 
 export const lists = ['audit'];
 
@@ -125,27 +126,21 @@ const chainTable = (entries, open, broken, tx) =>
     },
   );
 
-/** @param {'since' | 'until'} name @param {string} label @param {Route['query']} query */
-const bound = (name, label, query) =>
-  timeInput(label, query[name], {
-    onchange(event) {
-      const input = inputOf(event);
-      if (input.checkValidity()) setQuery({ [name]: utcOf(input.value), period: '' });
-    },
-    onkeydown: (event) => event.key !== 'Enter' || inputOf(event).reportValidity(),
-  });
-
 /** @param {Route['query']} query @param {Api['AuditEntry'][]} rows */
 function searchForm(query, rows) {
   const hasRange = Boolean(query.since || query.until);
   // The key keeps the focus in the form when a notice comes or goes.
   return h(
-    'div',
-    { key: 'search' },
+    'form',
+    { key: 'search', id: 'audit-search' },
     filters(
-      textFilter('target', 'Target: a resource or an id', { maxlength: 512 }),
-      textFilter('action', 'Action, such as delete', { list: 'action' }),
-      textFilter('actor', 'Actor, in full', { list: 'actor', maxlength: 256 }),
+      textFilter('target', 'Target: a name or an id', { name: 'target', maxlength: 512 }),
+      textFilter('action', 'Action, such as delete', { name: 'action', list: 'action' }),
+      textFilter('actor', 'Actor: a user or a token', {
+        name: 'actor',
+        list: 'actor',
+        maxlength: 256,
+      }),
       /** @type {const} */ (['actor', 'action']).map((id) =>
         h(
           'datalist',
@@ -166,9 +161,9 @@ function searchForm(query, rows) {
         [...PERIODS.keys()].map((period) => h('option', period)),
         hasRange && h('option', { value: 'range', disabled: true }, 'Time range'),
       ),
-      bound('since', 'From', query),
-      bound('until', 'To', query),
-      h('span.when', soft(`Times are in ${zone()}.`)),
+      rangeEnd('since', query.since),
+      rangeEnd('until', query.until),
+      h('span.when', soft(`Times are in ${zone()}. A date alone means that whole day.`)),
     ),
   );
 }
@@ -223,7 +218,7 @@ export async function load({ query }) {
         chain.head && ['. Its head is ', digest(chain.head)],
         '.',
       ),
-      exportButton(search),
+      exportButton(),
       chain.head && copyButton(chain.head, 'Copy head'),
     ),
     state.summary?.lostHistory &&

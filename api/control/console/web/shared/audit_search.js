@@ -1,11 +1,14 @@
 // Turns the address of the audit page into a search, and exports what matches.
 
+import { currentRoute, setQuery } from '../lib/address.js';
 import { get } from '../lib/api.js';
+import { find, valuesOf } from '../lib/dom.js';
 import { DAY, HOUR, count, number } from '../lib/format.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
 import { parseTime } from '../ui/time_input.js';
 import { toast } from '../ui/toast.js';
+import { timeOfEnd } from './audit_range.js';
 
 export const PERIODS = new Map([
   ['Last hour', HOUR],
@@ -14,6 +17,8 @@ export const PERIODS = new Map([
 ]);
 const MOST_EXPORTED = 100_000;
 const PAGE_ENTRIES = 500;
+/** Without this mark, Excel does not read a file as UTF-8. */
+const BYTE_ORDER_MARK = '\ufeff';
 
 /** @typedef {Partial<Record<'actor' | 'verb' | 'about' | 'since' | 'until', string>>} Search */
 
@@ -24,9 +29,10 @@ const justBefore = (ms) => new Date(Math.max(ms - 1, 0)).toISOString().replace('
  * Returns the route's parameters. Both ends of the range count, and the last second counts whole.
  * @param {Route['query']} query @returns {Search | Error}
  */
-export function searchOf({ actor, action: verb, target, since, until, period = '' }) {
+export function searchOf({ actor, action: verb, target, period = '', ...range }) {
+  const [since, until] = [timeOfEnd('since', range.since), timeOfEnd('until', range.until)];
   const bad = [since, until].find((text) => text && Number.isNaN(parseTime(text)));
-  if (bad) return new Error(`${bad} is not a time such as 2026-11-30T14:02:00Z.`);
+  if (bad) return new Error(`${bad} is not a date, or a time such as 2026-11-30T14:02:00Z.`);
   const from = since ? parseTime(since) : Date.now() - (PERIODS.get(period) ?? NaN);
   const to = Math.floor(parseTime(until) / 1000) * 1000 + 1000;
   if (to <= from) return new Error('The end of the time range lies before its start.');
@@ -82,7 +88,11 @@ export async function csvLines(search, most = MOST_EXPORTED) {
 /** @param {Search} search */
 async function download(search) {
   const lines = await csvLines(search);
-  const parts = ['seq,time,actor,action,target,name,ip,details,hash\r\n', lines.join('')];
+  const parts = [
+    BYTE_ORDER_MARK,
+    'seq,time,actor,action,target,name,ip,details,hash\r\n',
+    lines.join(''),
+  ];
   const href = URL.createObjectURL(new Blob(parts, { type: 'text/csv;charset=utf-8' }));
   const name = `halo-audit-${new Date().toISOString().slice(0, 10)}.csv`;
   Object.assign(document.createElement('a'), { href, download: name }).click();
@@ -90,18 +100,24 @@ async function download(search) {
   toast(`${name} has ${count(lines.length, 'entry', 'entries')}.`);
 }
 
-/** @param {Search} search */
-export const exportButton = (search) =>
-  action('Export CSV…', () =>
-    ask({
-      title: 'Export the audit log as CSV',
-      effects: [
-        ['ok', 'The file has all entries that match the search, oldest first, with times in UTC.'],
-        ['ok', 'Text that a spreadsheet would run as a formula gets an apostrophe in front.'],
-        ['warn', `The limit is ${number(MOST_EXPORTED)} entries. If more match, you get no file.`],
-      ],
-      cancel: 'Cancel',
-      confirm: 'Download',
-      run: () => download(search),
-    }),
-  );
+/** It takes the search from the form, because the list follows the form only after a pause. */
+async function askExport() {
+  const form = find('#audit-search');
+  if (!(form instanceof HTMLFormElement) || !form.reportValidity()) return;
+  setQuery(valuesOf(form));
+  const search = searchOf(currentRoute().query);
+  if (search instanceof Error) throw search;
+  ask({
+    title: 'Export the audit log as CSV',
+    effects: [
+      ['ok', 'The file has all entries that match the search, oldest first, with times in UTC.'],
+      ['ok', 'Text that a spreadsheet would run as a formula gets an apostrophe in front.'],
+      ['warn', `The limit is ${number(MOST_EXPORTED)} entries. If more match, you get no file.`],
+    ],
+    cancel: 'Cancel',
+    confirm: 'Download',
+    run: () => download(search),
+  });
+}
+
+export const exportButton = () => action('Export CSV…', askExport);
