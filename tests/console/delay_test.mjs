@@ -56,7 +56,7 @@ export async function aWaitingDeletionIsShownAndTakenBack() {
   assert.equal((await server.call(href)).delete_after, undefined);
   await tab.press('Undo from here…', tab.page.locator('.tl li').last());
   await tab.sees('The database orders will be deleted after', 'dialog');
-  await tab.answer({ Reason: 'Billing has moved.' }, 'Undo 1 change');
+  await tab.answer({ Reason: 'Billing has moved.', 'to confirm': 'delete 1' }, 'Undo 1 change');
 
   await tab.go(`resources?kind=Database&show=${id}`);
   await tab.sees(/Deletion due in \d h/, 'tbody');
@@ -71,4 +71,31 @@ export async function aWaitingDeletionIsShownAndTakenBack() {
   await tab.answer({ Reason: 'It is dear.', 'Type orders': 'orders' }, 'Delete the database now');
   await tab.sees('Deleting');
   assert.ok((await server.call(href)).deleted_time);
+}
+
+export async function ACancellationMeetsOnlyTheDeletionThatItShowed() {
+  const server = await new Server('--memory').start();
+  const send = (method, path, body) => server.call(path, body, bearer(TOKEN), method);
+  await send('PUT', 'kinds/Disk', { kind: 'Disk', plural: 'disks', deletion_delay: '3h' });
+  const disk = { kind: 'Disk', name: 'logs', spec: {} };
+  const { id, href } = await server.call('/api/hyperfleet/v1/disks', disk);
+  await send('DELETE', href);
+  const tab = await open(server, undefined, `resources/${id}`);
+  tab.expected = /401|412/;
+
+  await tab.press('Cancel deletion…');
+  await tab.fill('Reason', 'It is in use.');
+  await server.call(`${href}/restore`, {});
+  await send('DELETE', href);
+  await tab.press('Cancel the deletion');
+  await tab.sees(/Nothing was done.*Its deletion has been (scheduled|postponed)/, '#mistake');
+  assert.ok((await server.call(href)).delete_after);
+  await tab.press('Close');
+  await tab.sees('Deletion cancelled by root');
+
+  await tab.page.reload();
+  await tab.press('Cancel deletion…');
+  await send('PATCH', href, { spec: { size: 2 } });
+  await tab.answer({ Reason: 'It is in use.' }, 'Cancel the deletion');
+  assert.equal((await server.call(href)).delete_after, undefined);
 }

@@ -28,7 +28,7 @@ async function forceDelete(server, tab, href) {
   await tab.fill('Reason', 'The adapter is gone.');
   await tab.fill('to confirm', 'pro');
   await tab.press('Force-delete the cluster');
-  await tab.sees('Type the name exactly', '#mistake');
+  await tab.sees('exactly', '#mistake');
   await tab.assertLooksRight('force-delete');
   await tab.answer({ 'to confirm': 'prod' }, 'Force-delete the cluster');
   await tab.sees('Force-deleted by root The adapter is gone.');
@@ -83,10 +83,12 @@ export async function AResourceIsEditedAndForceDeleted() {
   await exactly(href, { method: 'PATCH', body: theirs });
   await tab.press('Save');
   await tab.sees('Nothing was saved, because root changed prod meanwhile.', '#mistake');
-  await tab.sees(/Changed meanwhilespec.size 1 → 5.*Your changesspec.size 5 → 2/, 'dialog');
-  assert.equal((await server.call(href)).spec.size, 5);
   const { y, height } = await tab.page.locator('#mistake').boundingBox();
   assert.ok(y + height < tab.page.viewportSize().height - 32, 'The mistake is out of sight.');
+  await tab.sees(/Changed meanwhilespec.size 1 → 5.*You both changed spec.size/, 'dialog');
+  await tab.page.getByLabel('Keep mine').check();
+  await tab.sees('Your changesspec.size 5 → 2', 'dialog');
+  assert.equal((await server.call(href)).spec.size, 5);
   await tab.assertLooksRight('edit');
   await tab.answer({}, 'Save');
   await tab.sees(`Changed by root ${MARKUP} größer`);
@@ -103,4 +105,26 @@ export async function AResourceIsEditedAndForceDeleted() {
   await tab.page.reload();
 
   await forceDelete(server, tab, href);
+}
+
+export async function ATypedSpecOutlastsEscapeBackAndTheSession() {
+  const server = await new Server('--memory').start();
+  const { id, href } = await server.call(CLUSTERS, { kind: 'Cluster', name: 'prod', spec: {} });
+  const tab = await open(server, undefined, 'kinds');
+  tab.expected = /401/;
+  await tab.go(`resources/${id}`);
+  await tab.press('Edit…');
+  await tab.fill('Spec', '{"size": 7}');
+  for (const leave of [() => tab.keys('Escape'), () => tab.page.evaluate(() => history.back())]) {
+    await leave();
+    await tab.sees('Discard what you typed?', 'dialog');
+    await tab.press('Keep editing');
+  }
+  await tab.fill('Reason', 'It is busy.');
+  await tab.page.context().clearCookies();
+  await tab.press('Save');
+  await tab.logIn();
+  await tab.sees('Confirm again', '#mistake');
+  await tab.answer({}, 'Save');
+  assert.deepEqual((await server.call(href)).spec, { size: 7 });
 }

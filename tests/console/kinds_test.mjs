@@ -72,3 +72,37 @@ export async function AnAdminPreviewsEachChangeOfAKind() {
   await tab.answer({ Reason: 'Nobody wants one.' }, 'Delete the kind');
   await tab.sees('6 kinds');
 }
+
+export async function ADialogChangesOnlyTheDefinitionThatItShowed() {
+  const server = await new Server('--memory').start();
+  const queue = { kind: 'Queue', plural: 'queues' };
+  const put = (length) =>
+    server.call('kinds/Queue', { ...queue, name_min_len: length }, bearer(TOKEN), 'PUT');
+  const tab = await open(server, undefined, 'kinds');
+  tab.expected = /401|412/;
+  async function assertRefused(button, length) {
+    await tab.fill('Reason', 'It is due.');
+    await put(length);
+    await tab.press(button);
+    await tab.sees(/Nothing was done.*newer definition of Queue is in force, by root/, '#mistake');
+    assert.equal((await server.call('kinds/Queue')).name_min_len, length);
+    await tab.press('Close');
+  }
+
+  for (const [button, length] of [
+    ['Create kind…', 4],
+    ['Edit…', 5],
+  ]) {
+    await tab.press(button);
+    await tab.fill('Definition', JSON.stringify({ ...queue, name_min_len: 9 }));
+    await tab.press('Preview');
+    await tab.sees('Save the kind Queue?', 'dialog');
+    await tab.keys('Escape');
+    await tab.press('Keep editing');
+    await assertRefused('Save', length);
+    await tab.go('kinds/Queue');
+    await tab.page.reload();
+  }
+  await tab.press('Delete…');
+  await assertRefused('Delete the kind', 6);
+}

@@ -52,7 +52,10 @@ export async function eachMistakeIsPreviewedAndTakenBack() {
   await tab.press('Undo from here…', tab.page.locator('.tl li').first());
   await tab.sees(/The cluster prod is reverted.spec.size 9 → 1/, 'dialog');
   await tab.sees('The cluster stray is deleted.', 'dialog');
-  await tab.answer({ Reason: 'The script was wrong.' }, 'Undo 2 changes');
+  await tab.answer(
+    { Reason: 'The script was wrong.', 'Type delete 1': 'delete 1' },
+    'Undo 2 changes',
+  );
   await tab.sees('Halo took back 2 changes.', '.toast');
   assert.deepEqual((await server.call(href)).spec, { size: 1 });
 }

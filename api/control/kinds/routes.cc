@@ -9,6 +9,7 @@
 #include "api/dispatch/commit.h"
 #include "api/dispatch/idempotency.h"
 #include "api/dispatch/intent.h"
+#include "api/dispatch/parameters.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
@@ -120,6 +121,23 @@ class KindWriter {
     return UnconfirmedEffects(forecast, confirmed);
   }
 
+  // Returns an empty text unless If-Match names another version than the stored one.
+  std::string WhyOutdated(const projections::StoredKinds& stored) const {
+    const auto* entry = stored.Find(kind_);
+    const std::string tag = absl::StrFormat(
+        "\"%s\"", entry == nullptr ? "none" : engine::FormatTimestamp({entry->table().at()}));
+    const auto names_it = [&](std::string_view one) {
+      return one == tag || (one == "*" && entry != nullptr);
+    };
+    if (!request().Header("If-Match") ||
+        std::ranges::any_of(HeaderItems(request(), "If-Match"), names_it)) {
+      return "";
+    }
+    return entry == nullptr ? absl::StrFormat("the kind %s is no longer in the journal", kind_)
+                            : absl::StrFormat("a newer definition of %s is in force, by %s", kind_,
+                                              std::string(schemas::Text(entry->table().by())));
+  }
+
   absl::StatusOr<Response> Attempt() const {
     ASSIGN_OR_RETURN(const engine::ViewPtr view, host_.store.main().coalescer().JoinAndWait());
     ASSIGN_OR_RETURN(const auto* stored, engine::ImageIn<projections::StoredKinds>(*view));
@@ -148,6 +166,10 @@ class KindWriter {
     const char* result = !definition_ ? "deleted" : is_stored ? "changed" : made;
     const auto step = [&](const engine::DecideContext& context) -> absl::StatusOr<StepDecision> {
       ASSIGN_OR_RETURN(engine::Proposal proposal, change.Propose(call_.caller.actor, context));
+      // Propose has made sure that `stored` is still current.
+      if (const std::string outdated = WhyOutdated(*stored); !outdated.empty()) {
+        return StepDecision{ControlError(412, outdated)};
+      }
       if (!definition_ && !is_stored) {
         return StepDecision{ControlError(404, "there is no such kind")};
       }

@@ -21,6 +21,7 @@ paths:
       description: It needs an admin. Every replica obeys from its next request on.
       parameters:
         - {name: kind, in: path, required: true, schema: {type: string}}
+        - {$ref: '#/components/parameters/KindIfMatch'}
         - name: dryRun
           in: query
           description: With `All` or `true`, nothing is written.
@@ -51,6 +52,7 @@ paths:
         '401': {$ref: '#/components/responses/Error'}
         '403': {$ref: '#/components/responses/Error'}
         '409': {$ref: '#/components/responses/Error'}
+        '412': {$ref: '#/components/responses/Error'}
         '503': {$ref: '#/components/responses/Error'}
         default: {$ref: '#/components/responses/Error'}
     delete:
@@ -58,6 +60,7 @@ paths:
       summary: Delete a kind that has no resources
       parameters:
         - {name: kind, in: path, required: true, schema: {type: string}}
+        - {$ref: '#/components/parameters/KindIfMatch'}
         - name: dryRun
           in: query
           description: With `All` or `true`, nothing is written.
@@ -71,9 +74,18 @@ paths:
         '403': {$ref: '#/components/responses/Error'}
         '404': {$ref: '#/components/responses/Error'}
         '409': {$ref: '#/components/responses/Error'}
+        '412': {$ref: '#/components/responses/Error'}
         '503': {$ref: '#/components/responses/Error'}
         default: {$ref: '#/components/responses/Error'}
 components:
+  parameters:
+    KindIfMatch:
+      name: If-Match
+      in: header
+      description: >-
+        The kind's `status.updatedAt` in double quotes, or `"none"` for a kind that is not in the
+        journal. The answer is 412 if the kind has changed since.
+      schema: {type: string}
   schemas:
     KindDefinition:
       type: object

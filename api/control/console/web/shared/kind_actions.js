@@ -9,7 +9,7 @@ import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
 import { field, note } from '../ui/parts.js';
 import { toast } from '../ui/toast.js';
-import { KIND, definitionText, readKind } from './kinds.js';
+import { KIND, definitionText } from './kinds.js';
 import { parseObject, refuseRounded } from './resource_edit.js';
 
 const WHO_SEES_IT = 'The audit shows it';
@@ -27,6 +27,9 @@ const EXAMPLE = {
 
 /** @param {string} reason */
 const reasonHeader = (reason) => ({ 'X-Halo-Reason': encodeURIComponent(reason) });
+
+/** @param {Api['KindDefinition']} [definition] */
+const versionOf = (definition) => `"${definition?.status?.updatedAt ?? 'none'}"`;
 
 /** @param {Api['KindResult']} preview @returns {Question['effects']} */
 function effectsOf({ result, skippedRules, refused, effects = [], warnings = [] }) {
@@ -56,10 +59,8 @@ async function previewOf({ text, base }) {
   if (typeof kind !== 'string' || /^\.*$/.test(kind))
     throw new Error('The definition needs a kind');
   if (base && kind !== base.kind) throw new Error('A kind cannot be renamed');
-  if (base && definitionText(await readKind(kind)) !== definitionText(base)) {
-    throw new Error(`Somebody has changed ${kind} meanwhile. Copy your edits, and start again`);
-  }
-  const params = { kind, dryRun: 'All', adopt: 'true', skipUnsupported: 'true' };
+  const seen = base && versionOf(base);
+  const params = { kind, seen, dryRun: 'All', adopt: 'true', skipUnsupported: 'true' };
   /** @type {Api['KindResult']} */
   const preview = await (await send('PUT', KIND, params, text)).json();
   if (!base && preview.result !== 'created') throw new Error(`The kind ${kind} exists already`);
@@ -75,7 +76,7 @@ async function askSave(draft) {
   const verb = adopts ? 'Adopt' : 'Save';
   const onclick = () => {
     document.querySelector('dialog')?.close();
-    askEdit(draft);
+    askEdit(draft, true);
   };
   document.querySelector('dialog')?.close();
   ask({
@@ -94,20 +95,25 @@ async function askSave(draft) {
     reason: WHO_SEES_IT,
     cancel: 'Cancel',
     confirm: skips ? `${verb} without these rules` : verb,
+    isUnsaved: () => !draft.base || draft.text !== definitionText(draft.base),
     async run({ reason }) {
-      // Somebody may have changed the kind while this dialog was open.
-      await previewOf(draft);
       const confirm = preview.effects?.map(({ type }) => type).join(',');
       const params = { kind, confirm, adopt: String(adopts), skipUnsupported: String(skips) };
-      await send('PUT', KIND, params, draft.text, reasonHeader(reason));
+      await send(
+        'PUT',
+        KIND,
+        { ...params, seen: versionOf(draft.base) },
+        draft.text,
+        reasonHeader(reason),
+      );
       toast(`The kind ${kind} is ${result}.`);
       location.assign(href('kinds', kind));
     },
   });
 }
 
-/** @param {Draft} draft */
-function askEdit({ text, base }) {
+/** @param {Draft} draft @param {boolean} wasTyped */
+function askEdit({ text, base }, wasTyped = false) {
   const editor = { name: 'text', spellcheck: 'false', autocapitalize: 'off', value: text };
   ask({
     title: base ? `Edit the kind ${base.kind}` : 'Create a kind',
@@ -122,12 +128,14 @@ function askEdit({ text, base }) {
       ),
     cancel: 'Cancel',
     confirm: 'Preview',
+    isUnsaved: () => wasTyped,
     run: (values) => askSave({ text: values.text, base }),
   });
 }
 
-/** @param {string} kind */
-async function askDelete(kind) {
+/** @param {Api['KindDefinition']} definition */
+async function askDelete(definition) {
+  const { kind } = definition;
   await send('DELETE', KIND, { kind, dryRun: 'All' });
   ask({
     title: `Delete the kind ${kind}?`,
@@ -140,7 +148,13 @@ async function askDelete(kind) {
     confirm: 'Delete the kind',
     danger: true,
     async run({ reason }) {
-      await send('DELETE', KIND, { kind }, undefined, reasonHeader(reason));
+      await send(
+        'DELETE',
+        KIND,
+        { kind, seen: versionOf(definition) },
+        undefined,
+        reasonHeader(reason),
+      );
       toast(`The kind ${kind} is deleted.`);
       location.assign(href('kinds'));
     },
@@ -162,6 +176,6 @@ export const kindButtons = (definition) =>
   (definition.status?.source === 'journal'
     ? [
         action('Edit…', async () => askEdit(draftOf(definition))),
-        action('Delete…', () => askDelete(definition.kind), { look: 'bad' }),
+        action('Delete…', () => askDelete(definition), { look: 'bad' }),
       ]
     : action('Adopt…', async () => askSave(draftOf(definition))));

@@ -1,7 +1,7 @@
 // Creates resources.
 
 import { href } from '../lib/address.js';
-import { send } from '../lib/api.js';
+import { UNVERSIONED, send } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { fullName, tenantText } from '../lib/format.js';
 import { action } from '../ui/buttons.js';
@@ -11,7 +11,7 @@ import { toast } from '../ui/toast.js';
 import { firstSpec } from './first_spec.js';
 import { neededKinds } from './kind_choice.js';
 import { readKind } from './kinds.js';
-import { parseObject, refuseRounded } from './resource_edit.js';
+import { CODE, LABELS_HINT, parseLabels, parseObject, refuseRounded } from './resource_edit.js';
 import { ResourcePicker } from './resource_picker.js';
 import { kindName } from './resources.js';
 import {
@@ -76,11 +76,7 @@ function specField({ kind, schema }) {
   refuseRounded(spec, 'spec', 'halo apply');
   const text = JSON.stringify(spec, null, 2);
   const rows = Math.min(text.split('\n').length + 2, 14);
-  const editor = h(
-    'textarea',
-    { name: 'spec', spellcheck: 'false', autocapitalize: 'off', rows },
-    text,
-  );
+  const editor = h('textarea', { ...CODE, name: 'spec', rows }, text);
   return h(
     'div',
     field('Spec', editor, 'A JSON object'),
@@ -93,9 +89,9 @@ function specField({ kind, schema }) {
 }
 
 /**
- * @param {string} kind @param {string} name @param {string} spec @param {ResourcePicker[]} targets
+ * @param {string} kind @param {Record<string, string>} values @param {ResourcePicker[]} targets
  */
-function requestBody(kind, name, spec, targets) {
+function requestBody(kind, { name, spec, labels }, targets) {
   const references = Object.fromEntries(
     targets
       .filter(({ chosen }) => chosen.length)
@@ -106,7 +102,8 @@ function requestBody(kind, name, spec, targets) {
   );
   // The spec is checked here but sent as typed, because parsing would round its numbers.
   parseObject(spec, 'spec');
-  return `${JSON.stringify({ kind, name, references }).slice(0, -1)},"spec":${spec}}`;
+  const rest = { kind, name, labels: parseLabels(labels), references };
+  return `${JSON.stringify(rest).slice(0, -1)},"spec":${spec}}`;
 }
 
 /**
@@ -148,6 +145,7 @@ async function askCreate(kind, kinds, offered, owner) {
         owners?.view(usable(widest), draw),
         targets.map((picker) => picker.view(usable(tenancyOf(values)), draw)),
         spec,
+        field('Labels', h('textarea', { ...CODE, name: 'labels', rows: 2 }), LABELS_HINT),
       ),
     cancel: 'Cancel',
     confirm: `Create the ${kindName(kind.kind)}`,
@@ -158,8 +156,9 @@ async function askCreate(kind, kinds, offered, owner) {
       const above = owner ?? owners?.chosen[0];
       const path = above ? `${above.href}/${kind.plural}` : kind.path;
       const { name } = values;
-      const body = requestBody(kind.kind, name, values.spec, targets);
-      const { id } = await (await send('POST', path, { tenant: tenantText(tenancy) }, body)).json();
+      const body = requestBody(kind.kind, values, targets);
+      const params = { tenant: tenantText(tenancy), seen: UNVERSIONED };
+      const { id } = await (await send('POST', path, params, body)).json();
       const shown = fullName({ name: above ? `${above.name}/${name}` : name, tenancy });
       toast([link(href('resources', id), shown), ' is created.']);
     },

@@ -1,6 +1,6 @@
 // Deletes resources, and shows a deletion that waits for its delay.
 
-import { send } from '../lib/api.js';
+import { ApiError, send } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { fullName, some } from '../lib/format.js';
 import { may } from '../lib/state.js';
@@ -8,6 +8,8 @@ import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
 import { note, quote, say, status, time } from '../ui/parts.js';
 import { toast } from '../ui/toast.js';
+import { readChildren } from './resource_children.js';
+import { changedSince } from './resource_versions.js';
 import { WHO_SEES_IT, bodyOf, deletionTime, kindName } from './resources.js';
 import { mayEdit } from './tenants.js';
 
@@ -23,30 +25,48 @@ const delayedTeardown = (planned) => [
   ['kill', 'Its adapters then tear it down, together with the resources that it owns.'],
 ];
 
+/** @param {string[]} children @returns {Status[]} */
+const childEffects = (children) => children.map((text) => ['kill', text]);
+
+/**
+ * A resource's version does not cover its children, so a deletion reads them again.
+ * @param {Resource} resource @param {string[]} shown
+ */
+async function checkChildren(resource, shown) {
+  const now = (await readChildren(resource)).join(' ');
+  if (now === shown.join(' ')) return;
+  throw new ApiError(now || 'It owns nothing any more', new Response(null, { status: 412 }));
+}
+
 /**
  * A dry run tells the delay, which also depends on other resources.
  * @param {Resource} resource @param {string} etag @param {true} [now]
  */
-async function askDelete({ name, kind, tenancy, href: path }, etag, now) {
+async function askDelete(resource, etag, now) {
+  const { id, name, kind, tenancy, href: path } = resource;
   /** @type {Resource} */
   const planned = await bodyOf(await send('DELETE', path, { now, dryRun: 'All' }));
+  const children = await readChildren(resource);
   const when = now ? ' now' : '';
   ask({
     title: `Delete ${fullName({ name, tenancy })}${when}?`,
-    effects: planned.delete_after ? delayedTeardown(planned) : TEARDOWN,
+    effects: [
+      ...(planned.delete_after ? delayedTeardown(planned) : TEARDOWN),
+      ...childEffects(children),
+    ],
     reason: WHO_SEES_IT,
     typed: name,
     cancel: now ? 'Keep waiting' : 'Keep it',
     confirm: `Delete the ${kindName(kind)}${when}`,
     danger: true,
+    changed: changedSince(id, etag, resource),
     async run({ reason }) {
-      const headers = {
-        'X-Halo-Reason': encodeURIComponent(reason),
-        // Somebody may have cancelled the deletion while the dialog was open.
-        ...(now && { 'If-Match': etag }),
-      };
+      await checkChildren(resource, children);
+      const headers = { 'X-Halo-Reason': encodeURIComponent(reason) };
       /** @type {Resource} */
-      const done = await bodyOf(await send('DELETE', path, { now }, undefined, headers));
+      const done = await bodyOf(
+        await send('DELETE', path, { now, seen: etag }, undefined, headers),
+      );
       toast(
         done.delete_after
           ? [`${name} will be deleted after `, deletionTime(done), '.']
@@ -88,35 +108,37 @@ export function deletionNotice(resource) {
   );
 }
 
+/** @param {Resource} resource @param {import('./resource_detail.js').Detail} detail */
+async function askForceDelete(resource, { etag, waits }) {
+  const { id, name, kind, href: path } = resource;
+  const children = await readChildren(resource);
+  ask({
+    title: `Force-delete ${fullName(resource)}?`,
+    effects: [
+      ['kill', 'Halo removes it at once, together with all resources that it owns.'],
+      ...childEffects(children),
+      waits.length > 0 && [
+        'warn',
+        `Halo stops waiting for ${some(waits.map(({ adapter }) => adapter))}.`,
+      ],
+      ['warn', 'What adapters have not torn down keeps running, and you must remove it.'],
+    ],
+    reason: WHO_SEES_IT,
+    typed: name,
+    cancel: 'Keep waiting',
+    confirm: `Force-delete the ${kindName(kind)}`,
+    danger: true,
+    changed: changedSince(id, etag),
+    async run({ reason }) {
+      await send('POST', `${path}/force-delete`, { seen: etag }, JSON.stringify({ reason }));
+      toast(`${name} is removed.`);
+    },
+  });
+}
+
 /**
  * Only a resource that is being deleted can be forced.
  * @param {Resource} resource @param {import('./resource_detail.js').Detail} detail
  */
-export const forceDeleteButton = ({ name, kind, tenancy, href: path }, { etag, waits }) =>
-  may('admin') &&
-  action(
-    'Force-delete…',
-    () =>
-      ask({
-        title: `Force-delete ${fullName({ name, tenancy })}?`,
-        effects: [
-          ['kill', 'Halo removes it at once, together with all resources that it owns.'],
-          waits.length > 0 && [
-            'warn',
-            `Halo stops waiting for ${some(waits.map(({ adapter }) => adapter))}.`,
-          ],
-          ['warn', 'What adapters have not torn down keeps running, and you must remove it.'],
-        ],
-        reason: WHO_SEES_IT,
-        typed: name,
-        cancel: 'Keep waiting',
-        confirm: `Force-delete the ${kindName(kind)}`,
-        danger: true,
-        async run({ reason }) {
-          const headers = { 'If-Match': etag };
-          await send('POST', `${path}/force-delete`, {}, JSON.stringify({ reason }), headers);
-          toast(`${name} is removed.`);
-        },
-      }),
-    { look: 'bad' },
-  );
+export const forceDeleteButton = (resource, detail) =>
+  may('admin') && action('Force-delete…', () => askForceDelete(resource, detail), { look: 'bad' });

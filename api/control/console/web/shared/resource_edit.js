@@ -8,16 +8,16 @@ import { ask } from '../ui/dialog.js';
 import { field, soft, status } from '../ui/parts.js';
 import { toast } from '../ui/toast.js';
 import { changedPaths, differences } from './resource_differences.js';
-import { RESOURCE, WHO_SEES_IT, bodyOf, parseExactly } from './resources.js';
+import { Merge } from './resource_merge.js';
+import { RESOURCE, WHO_SEES_IT, bodyOf, isObject, parseExactly } from './resources.js';
 import { mayEdit } from './tenants.js';
 
 const CHANGES_SHOWN = 200;
+export const LABELS_HINT = 'One key=value on each line';
+/** The attributes of a field for text that is not prose. */
+export const CODE = { spellcheck: 'false', autocapitalize: 'off' };
 
 /** @typedef {{spec: string, labels: string}} Draft */
-
-/** @param {unknown} value @returns {value is Record<string, unknown>} */
-const isObject = (value) =>
-  Boolean(value) && typeof value === 'object' && !Array.isArray(value) && !JSON.isRawJSON?.(value);
 
 /** A browser without `JSON.rawJSON` has rounded such a number. @param {unknown} value */
 const hasLargeNumber = (value) => {
@@ -57,7 +57,7 @@ export function parseObject(text, what) {
 }
 
 /** @param {string} text */
-function parseLabels(text) {
+export function parseLabels(text) {
   /** @type {Map<string, string>} */
   const labels = new Map();
   for (const [i, line] of text.split('\n').entries()) {
@@ -76,23 +76,6 @@ const edited = (base, draft) => ({
   spec: parseObject(draft.spec, 'spec'),
   labels: parseLabels(draft.labels),
 });
-
-/**
- * Applies to `theirs` what `mine` has changed in `base`. A list counts as one value.
- * @param {unknown} base @param {unknown} mine @param {unknown} theirs @returns {unknown}
- */
-function merge(base, mine, theirs) {
-  if (JSON.stringify(base) === JSON.stringify(mine)) return theirs;
-  if (!isObject(mine) || !isObject(theirs)) return mine;
-  const [was, own, other] = [isObject(base) ? base : {}, mine, theirs].map(
-    (one) => new Map(Object.entries(one)),
-  );
-  return Object.fromEntries(
-    [...new Set([...other.keys(), ...own.keys()])]
-      .map((key) => [key, merge(was.get(key), own.get(key), other.get(key))])
-      .filter(([, value]) => value !== undefined),
-  );
-}
 
 /** @param {Resource} base @param {Draft} draft */
 function preview(base, draft) {
@@ -128,67 +111,86 @@ function patchOf(base, draft) {
   return `{${members.filter(Boolean).join(',')}}`;
 }
 
-/** @param {string} id */
-async function askEdit(id) {
-  let base = await readVersion(id);
-  let draft = draftOf(base.resource);
+class Editor {
   /** What somebody else has changed since the dialog opened. @type {Child} */
-  let meanwhile;
+  meanwhile;
+  /** It stays until the user types again. @type {Merge | undefined} */
+  merge;
 
-  async function moveToNewest() {
-    const newest = await readVersion(id);
-    const [was, theirs] = [base.resource, newest.resource];
-    const mine = edited(was, draft);
-    draft = draftOf({
-      ...theirs,
-      spec: /** @type {object} */ (merge(was.spec, mine.spec, theirs.spec)),
-      labels: /** @type {Resource['labels']} */ (
-        merge(was.labels ?? {}, mine.labels, theirs.labels ?? {})
-      ),
-    });
-    meanwhile = differences(was, theirs, CHANGES_SHOWN);
-    base = newest;
+  /** @param {Awaited<ReturnType<typeof readVersion>>} base */
+  constructor(base) {
+    this.base = base;
+    this.draft = draftOf(base.resource);
+  }
+
+  /** Merges the draft into the newest version, and returns the error that says so. */
+  async moveToNewest() {
+    const newest = await readVersion(this.base.resource.id);
+    const [was, theirs] = [this.base.resource, newest.resource];
+    const merge = new Merge(was, edited(was, this.draft), theirs);
+    this.draft = draftOf(merge.result());
+    this.meanwhile = differences(was, theirs, CHANGES_SHOWN);
+    Object.assign(this, { merge, base: newest });
     return new Error(
       `Nothing was saved, because ${theirs.updated_by} changed ${theirs.name} meanwhile. ` +
-        'Your edits now apply to the new version. Check them, and save again',
+        (merge.isDecided()
+          ? 'Your edits now apply to the new version. Check them, and save again'
+          : 'Choose a side in each conflict, and save again'),
     );
   }
 
-  /** @param {keyof Draft} name */
-  const editor = (name) =>
-    h(`textarea.${name}`, {
-      spellcheck: 'false',
-      autocapitalize: 'off',
-      value: draft[name],
-      oninput(event) {
-        draft[name] = inputOf(event).value;
-        // The dialog draws itself again on a change.
-        inputOf(event).dispatchEvent(new Event('change', { bubbles: true }));
-      },
-    });
+  /** @param {string} reason */
+  async save(reason) {
+    const { resource, tag } = this.base;
+    const patch = patchOf(resource, this.draft);
+    const headers = { 'X-Halo-Reason': encodeURIComponent(reason) };
+    try {
+      await send('PATCH', RESOURCE, { id: resource.id, seen: tag }, patch, headers);
+    } catch (error) {
+      throw statusOf(error) === 412 ? await this.moveToNewest() : error;
+    }
+    toast(`${resource.name} is saved.`);
+  }
 
+  /** @param {() => void} draw */
+  view(draw) {
+    const { merge, meanwhile } = this;
+    /** @param {keyof Draft} name */
+    const textarea = (name) =>
+      h(`textarea.${name}`, {
+        ...CODE,
+        // A choice writes the text anew.
+        readonly: merge && !merge.isDecided(),
+        value: this.draft[name],
+        oninput: (event) => {
+          this.draft[name] = inputOf(event).value;
+          this.merge = undefined;
+          draw();
+        },
+      });
+    return h(
+      'div.editor.stack',
+      field('Spec', textarea('spec'), 'A JSON object'),
+      field('Labels', textarea('labels'), LABELS_HINT),
+      meanwhile && h('div.changes', h('h3', 'Changed meanwhile'), meanwhile),
+      merge?.view(() => (this.draft = draftOf(merge.result()))),
+      h('div.changes', h('h3', 'Your changes'), preview(this.base.resource, this.draft)),
+    );
+  }
+}
+
+/** @param {string} id */
+async function askEdit(id) {
+  const editor = new Editor(await readVersion(id));
+  const opened = JSON.stringify(editor.draft);
   ask({
-    title: `Edit ${fullName(base.resource)}`,
-    fields: () =>
-      h(
-        'div.editor.stack',
-        field('Spec', editor('spec'), 'A JSON object'),
-        field('Labels', editor('labels'), 'One key=value on each line'),
-        meanwhile && h('div.changes', h('h3', 'Changed meanwhile'), meanwhile),
-        h('div.changes', h('h3', 'Your changes'), preview(base.resource, draft)),
-      ),
+    title: `Edit ${fullName(editor.base.resource)}`,
+    fields: (_, draw) => editor.view(draw),
     reason: WHO_SEES_IT,
     cancel: 'Cancel',
     confirm: 'Save',
-    async run({ reason }) {
-      const headers = { 'If-Match': base.tag, 'X-Halo-Reason': encodeURIComponent(reason) };
-      try {
-        await send('PATCH', RESOURCE, { id }, patchOf(base.resource, draft), headers);
-      } catch (error) {
-        throw statusOf(error) === 412 ? await moveToNewest() : error;
-      }
-      toast(`${base.resource.name} is saved.`);
-    },
+    isUnsaved: () => JSON.stringify(editor.draft) !== opened,
+    run: ({ reason }) => editor.save(reason),
   });
 }
 

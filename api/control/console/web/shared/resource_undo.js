@@ -1,26 +1,25 @@
 // Reverts, restores and undoes. Each dialog shows the answer to a dry run before it asks.
 
 import { currentRoute, href } from '../lib/address.js';
-import { send } from '../lib/api.js';
-import { h } from '../lib/dom.js';
+import { UNVERSIONED, send, statusOf } from '../lib/api.js';
 import { count, fullName, some } from '../lib/format.js';
-import { may, state } from '../lib/state.js';
+import { may } from '../lib/state.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
 import { link, note } from '../ui/parts.js';
-import { toast, toastFailure } from '../ui/toast.js';
+import { toast } from '../ui/toast.js';
 import { differences } from './resource_differences.js';
-import { RESOURCE, WHO_SEES_IT, bodyOf, kindName, read } from './resources.js';
-import { mayEdit } from './tenants.js';
+import { changedSince, readNewest, readRevisions } from './resource_versions.js';
+import { RESOURCE, WHO_SEES_IT, bodyOf, kindName } from './resources.js';
+import { mayEdit, mayRead } from './tenants.js';
+import { deletes, planPages, planTotals } from './undo_plan.js';
 
-const CHANGES_SHOWN = 20;
 /** @type {Status} */
 const ONLY_THE_RECORD = [
   'warn',
   'Halo restores the record, not what it describes. Adapters may have torn that down, and then ' +
     'build it anew.',
 ];
-const VERBS = { revert: 'is reverted', restore: 'is restored', delete: 'is deleted' };
 
 /**
  * Returns a function that sends the request for the version with `etag`. Without a reason, that
@@ -32,9 +31,9 @@ const change = (verb, id, etag, body) => (reason) =>
   send(
     'POST',
     `${RESOURCE}/${verb}`,
-    { id, dryRun: reason ? undefined : 'All' },
+    { id, seen: etag, dryRun: reason ? undefined : 'All' },
     JSON.stringify(body),
-    { 'If-Match': etag, 'X-Halo-Reason': encodeURIComponent(reason ?? '') },
+    { 'X-Halo-Reason': encodeURIComponent(reason ?? '') },
   );
 
 /** A page of the past would not show the result. @param {string} id */
@@ -58,6 +57,7 @@ async function askRevert(current, etag, generation) {
     reason: isSame ? undefined : WHO_SEES_IT,
     cancel: 'Keep it',
     confirm: isSame ? undefined : 'Revert it',
+    changed: changedSince(current.id, etag, current),
     async run({ reason }) {
       await revert(reason);
       toast(`${current.name} is reverted.`);
@@ -66,8 +66,52 @@ async function askRevert(current, etag, generation) {
   });
 }
 
+/**
+ * Returns the topmost of the deleted owners that the user may read.
+ * @param {Resource} [child] @returns {Promise<Resource | undefined>}
+ */
+async function deletedOwner(child) {
+  const { id, kind } = child?.owner_references ?? {};
+  if (!id || !kind || !mayRead({ kind, tenancy: child?.tenancy })) return undefined;
+  const { active, last } = await readNewest(id);
+  return active ? undefined : ((await deletedOwner(last)) ?? last);
+}
+
+/** @param {Resource} child @param {Resource} owner */
+const explainOwner = (child, owner) =>
+  ask({
+    title: `Restore ${fullName(owner)} first`,
+    effects: [
+      [
+        'warn',
+        `${child.name} belongs to the ${kindName(owner.kind)} ${owner.name}, which is deleted.`,
+      ],
+      [
+        'ok',
+        `If they were deleted together, ${child.name} returns with it. ` +
+          `Otherwise, restore ${child.name} afterwards.`,
+      ],
+    ],
+    cancel: 'Close',
+    confirm: `Open ${owner.name}`,
+    run: async () => location.assign(href('resources', owner.id)),
+  });
+
 /** @param {string} id @param {string} etag */
 async function askRestore(id, etag) {
+  try {
+    await previewRestore(id, etag);
+  } catch (error) {
+    if (statusOf(error) !== 409) throw error;
+    const { last } = await readNewest(id);
+    const owner = await deletedOwner(last).catch(() => undefined);
+    if (!last || !owner) throw error;
+    explainOwner(last, owner);
+  }
+}
+
+/** @param {string} id @param {string} etag */
+async function previewRestore(id, etag) {
   const restore = change('restore', id, etag, {});
   /** @type {Resource & {restored_with: {items: Resource[], total: number}}} */
   const { name, tenancy, kind, generation, restored_with: below } = await bodyOf(await restore());
@@ -86,6 +130,7 @@ async function askRestore(id, etag) {
     reason: WHO_SEES_IT,
     cancel: 'Cancel',
     confirm: `Restore the ${kindName(kind)}`,
+    changed: changedSince(id, etag),
     async run({ reason }) {
       await restore(reason);
       toast(`${name} is restored.`);
@@ -94,83 +139,60 @@ async function askRestore(id, etag) {
   });
 }
 
+/**
+ * Returns the newest version in which the deletion of the version `etag` still waits. An edit or a
+ * postponement must not make a cancellation fail, because the deletion may be due any moment.
+ * @param {string} id @param {string} etag
+ */
+async function versionOfSameDeletion(id, etag) {
+  const revisions = await readRevisions(id, 100);
+  const shown = revisions.findIndex((one) => one.etag === etag);
+  /** @param {Revision} one */
+  const stillWaits = ({ resource, deletion }) =>
+    resource?.delete_after && !resource.deleted_time && deletion !== 'scheduled';
+  return shown > 0 && revisions.slice(0, shown).every(stillWaits) ? revisions[0].etag : etag;
+}
+
 /** @param {import('./resource_detail.js').Detail} detail */
-const askCancelDeletion = ({ id, name }) =>
+const askCancelDeletion = ({ id, name, etag }) =>
   ask({
     title: `Cancel the deletion of ${name}?`,
     effects: [['ok', 'It stays as it is. Its adapters have torn nothing down.']],
     reason: WHO_SEES_IT,
     cancel: 'Close',
     confirm: 'Cancel the deletion',
+    changed: changedSince(id, etag),
     async run({ reason }) {
-      // It names no version, so that another change cannot make the cancellation fail.
-      const headers = { 'X-Halo-Reason': encodeURIComponent(reason) };
-      await send('POST', `${RESOURCE}/restore`, { id }, '{}', headers);
-      /** @type {Items<Revision>} */
-      const { items } = await read(`${RESOURCE}/history`, { id, limit: 1 });
-      toast(
-        items[0].restored
-          ? `${name} is restored, but its adapters may have torn it down meanwhile.`
-          : `${name} will not be deleted.`,
-      );
+      await change('restore', id, await versionOfSameDeletion(id, etag), {})(reason);
+      toast(`${name} will not be deleted.`);
     },
   });
-
-/** @param {Api['UndoChange']} step */
-function outcome({ action: verb, deletion }) {
-  if (!deletion) return VERBS[verb];
-  const fate = deletion === 'scheduled' ? 'will be deleted after its delay' : 'will not be deleted';
-  return verb === 'revert' ? `is reverted, and ${fate}` : fate;
-}
-
-/** @param {Api['UndoChange']} step @returns {Status} */
-function plannedChange(step) {
-  const states = /** @type {Resource[]} */ (/** @type {unknown} */ ([step.from, step.to]));
-  return [
-    step.action === 'delete' ? 'kill' : 'ok',
-    [
-      `The ${kindName(step.kind)} ${fullName(step)} ${outcome(step)}.`,
-      step.from && differences(states[0], states[1]),
-    ],
-  ];
-}
-
-/** @param {Api['UndoConflict']} conflict @returns {Status} */
-const plannedConflict = ({ kind, name, tenancy, why }) => [
-  'warn',
-  `The ${kindName(kind)} ${fullName({ name, tenancy })} stays: ${why}.`,
-];
-
-/**
- * @template Item
- * @param {Item[]} items @param {(item: Item) => Status} show @param {string} noun
- */
-const firstOf = (items, show, noun) => [
-  ...items.slice(0, CHANGES_SHOWN).map(show),
-  items.length > CHANGES_SHOWN &&
-    /** @type {Status} */ (['none', count(items.length - CHANGES_SHOWN, `more ${noun}`)]),
-];
 
 /** @param {Revision} revision */
 async function askUndo({ actor, tx: since }) {
   /** @param {Params} params @param {object} more @returns {Promise<Api['UndoPlan']>} */
   const undo = async (params, more) =>
     bodyOf(await send('POST', 'undo', params, JSON.stringify({ actor, since, ...more })));
-  const { changes, conflicts, until } = await undo({ dryRun: 'All' }, {});
+  const plan = await undo({ dryRun: 'All' }, {});
+  const { changes, conflicts, until } = plan;
+  const deletions = changes.filter(deletes).length;
   ask({
     title: `Undo what ${actor} did from this change on?`,
     effects: [
       !changes.length && ['tick', 'There is nothing to undo.'],
-      ...firstOf(changes, plannedChange, 'change'),
-      ...firstOf(conflicts, plannedConflict, 'conflict'),
+      ...planTotals(plan),
       changes.some((one) => one.action === 'restore' && !one.deletion) && ONLY_THE_RECORD,
     ],
+    fields: planPages(plan),
     reason: changes.length ? WHO_SEES_IT : undefined,
+    typed: deletions ? `delete ${deletions}` : undefined,
     cancel: 'Cancel',
     confirm: changes.length ? `Undo ${count(changes.length, 'change')}` : undefined,
     danger: true,
     async run({ reason }) {
-      const done = await undo({}, { until, reason, except: conflicts.map(({ id }) => id) });
+      // `until` names the version: a resource that has changed since then becomes a conflict.
+      const except = conflicts.map(({ id }) => id);
+      const done = await undo({ seen: UNVERSIONED }, { until, reason, except });
       const left = done.conflicts.length;
       toast(
         `Halo took back ${count(done.changes.length, 'change')}` +
@@ -182,12 +204,8 @@ async function askUndo({ actor, tx: since }) {
 
 /** A deleted resource must be restored first. @param {Resource} earlier */
 async function askReturn({ id, generation }) {
-  /** @type {Items<Revision>} */
-  const { items } = await read(`${RESOURCE}/history`, { id, limit: 1 });
-  const [{ resource, etag }] = items;
-  return resource && !resource.deleted_time
-    ? askRevert(resource, etag, generation)
-    : askRestore(id, etag);
+  const { active, etag } = await readNewest(id);
+  return active ? askRevert(active, etag, generation) : askRestore(id, etag);
 }
 
 /** @param {Resource} earlier @param {'go'} [look] */
@@ -212,11 +230,7 @@ export function revisionActions(revision, { resource: current, etag, last }) {
   const { resource, removal } = revision;
   /** @param {string} label @param {() => Promise<void>} open */
   const button = (label, open) =>
-    h(
-      'button.link',
-      { onclick: () => open().catch(toastFailure), disabled: state.connection === 'lost' },
-      label,
-    );
+    action(label, open, { look: 'link', of: `transaction ${revision.tx}` });
   const isEarlier = current && resource && resource.generation < current.generation;
   return (
     mayEdit(last) &&

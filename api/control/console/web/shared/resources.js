@@ -33,6 +33,10 @@ const exactly = (_key, value, context) =>
     ? JSON.rawJSON(context.source)
     : value;
 
+/** @param {unknown} value @returns {value is Record<string, unknown>} */
+export const isObject = (value) =>
+  Boolean(value) && typeof value === 'object' && !Array.isArray(value) && !JSON.isRawJSON?.(value);
+
 /** @param {string} text */
 export const parseExactly = (text) => JSON.parse(text, exactly);
 

@@ -1,0 +1,88 @@
+// Shows the plan of an undo: how many resources each effect meets, and all of them in pages.
+
+import { h } from '../lib/dom.js';
+import { count, fullName, number } from '../lib/format.js';
+import { status } from '../ui/parts.js';
+import { differences } from './resource_differences.js';
+import { kindName } from './resources.js';
+
+const STEPS_ON_A_PAGE = 20;
+const VERBS = { revert: 'is reverted', restore: 'is restored', delete: 'is deleted' };
+
+/** @param {Api['UndoChange']} step */
+export const deletes = ({ action }) => action === 'delete';
+
+/** @param {Api['UndoChange'][]} changes */
+const deletionsFirst = (changes) =>
+  changes.toSorted((a, b) => Number(deletes(b)) - Number(deletes(a)));
+
+/** @param {Api['UndoChange']} step */
+function outcome({ action, deletion }) {
+  if (!deletion) return VERBS[action];
+  const fate = deletion === 'scheduled' ? 'will be deleted after its delay' : 'will not be deleted';
+  return action === 'revert' ? `is reverted, and ${fate}` : fate;
+}
+
+/** @param {Api['UndoChange']} step @returns {State} */
+const markOf = (step) => (deletes(step) ? 'kill' : 'ok');
+
+/** @param {Api['UndoPlan']} plan @returns {Status[]} */
+export function planTotals({ changes, conflicts }) {
+  /** @param {State} mark @param {number} n @param {string} one @returns {Status} */
+  const total = (mark, n, one) => {
+    const many = one.replace(/^is /, 'are ').replace(' its ', ' their ');
+    return [mark, h('b', `${count(n, 'resource')} ${n === 1 ? one : many}.`)];
+  };
+  return [
+    ...[...Map.groupBy(deletionsFirst(changes), outcome)].map(([what, steps]) =>
+      total(markOf(steps[0]), steps.length, what),
+    ),
+    ...(conflicts.length ? [total('warn', conflicts.length, 'is left out for a conflict')] : []),
+  ];
+}
+
+/** @param {Api['UndoChange'] | Api['UndoConflict']} step */
+function stepLine(step) {
+  const subject = `The ${kindName(step.kind)} ${fullName(step)}`;
+  if ('why' in step) return status('warn', `${subject} stays: ${step.why}.`);
+  const [from, to] = /** @type {Resource[]} */ (/** @type {unknown} */ ([step.from, step.to]));
+  return status(markOf(step), `${subject} ${outcome(step)}.`, from && differences(from, to));
+}
+
+/** @param {Api['UndoPlan']} plan @returns {Question['fields']} */
+export function planPages({ changes, conflicts }) {
+  const steps = [...deletionsFirst(changes), ...conflicts];
+  const hasPages = steps.length > STEPS_ON_A_PAGE;
+  let first = 0;
+  return (_, draw) => {
+    const shown = steps.slice(first, first + STEPS_ON_A_PAGE);
+    /** @param {string} label @param {number} to */
+    const turn = (label, to) => {
+      const isOff = to < 0 || to >= steps.length;
+      const onclick = () => {
+        if (!isOff) first = to;
+        draw();
+      };
+      return h('button.btn', { type: 'button', onclick, 'aria-disabled': isOff }, label);
+    };
+    const place = `${number(first + 1)} to ${number(first + shown.length)}`;
+    return (
+      steps.length > 0 &&
+      h(
+        hasPages ? 'div.plan.long' : 'div.plan',
+        h(
+          'ul.changes',
+          { key: first, tabindex: 0, 'aria-label': 'Resources' },
+          shown.map((step) => h('li', stepLine(step))),
+        ),
+        hasPages &&
+          h(
+            'p.more',
+            h('span', { role: 'status' }, `${place} of ${number(steps.length)}`),
+            turn('Previous', first - STEPS_ON_A_PAGE),
+            turn('Next', first + STEPS_ON_A_PAGE),
+          ),
+      )
+    );
+  };
+}
