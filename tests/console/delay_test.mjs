@@ -28,7 +28,7 @@ export async function aWaitingDeletionIsShownAndTakenBack() {
     data: { host: 'db.example.com', note: MARKUP, users: [{ 'SSH-Key': 'hunter2' }] },
   });
   const tab = await open(server, undefined, 'kinds/Database');
-  tab.expected = /401/;
+  tab.expected = /401|412/;
   await tab.sees(/Deletion delay\s*3h/, '.kv');
 
   await tab.go(`resources/${id}`);

@@ -20,7 +20,6 @@ import {
   pullRequest,
   quote,
   say,
-  soft,
   status,
   time,
 } from '../ui/parts.js';
@@ -163,7 +162,7 @@ function searchForm(query, rows) {
       ),
       rangeEnd('since', query.since),
       rangeEnd('until', query.until),
-      h('span.when', soft(`Times are in ${zone()}. A date alone means that whole day.`)),
+      note(`Times are in ${zone()}. A date alone means that whole day.`),
     ),
   );
 }

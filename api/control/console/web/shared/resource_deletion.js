@@ -13,20 +13,22 @@ import { changedSince } from './resource_versions.js';
 import { WHO_SEES_IT, bodyOf, deletionTime, kindName } from './resources.js';
 import { mayEdit } from './tenants.js';
 
-/** @type {Status[]} */
-const TEARDOWN = [
-  ['kill', 'Its adapters tear it down, together with the resources that it owns.'],
-  ['warn', 'A restore brings back the record, but not what they have torn down.'],
-];
-
-/** @param {Resource} planned @returns {Status[]} */
-const delayedTeardown = (planned) => [
-  ['ok', ['It stays active until ', deletionTime(planned), ', and you can cancel until then.']],
-  ['kill', 'Its adapters then tear it down, together with the resources that it owns.'],
-];
-
 /** @param {string[]} children @returns {Status[]} */
 const childEffects = (children) => children.map((text) => ['kill', text]);
+
+/** @param {Resource} planned @param {string[]} children @returns {Status[]} */
+const teardown = (planned, children) =>
+  planned.delete_after
+    ? [
+        ['ok', ['It stays active until ', deletionTime(planned), ', and you can cancel until then.']],
+        ['kill', 'Its adapters then tear it down, together with the resources that it owns.'],
+        ...childEffects(children),
+      ]
+    : [
+        ['kill', 'Its adapters tear it down, together with the resources that it owns.'],
+        ...childEffects(children),
+        ['warn', 'A restore brings back the record, but not what adapters have torn down.'],
+      ];
 
 /**
  * A resource's version does not cover its children, so a deletion reads them again.
@@ -50,10 +52,7 @@ async function askDelete(resource, etag, now) {
   const when = now ? ' now' : '';
   ask({
     title: `Delete ${fullName({ name, tenancy })}${when}?`,
-    effects: [
-      ...(planned.delete_after ? delayedTeardown(planned) : TEARDOWN),
-      ...childEffects(children),
-    ],
+    effects: teardown(planned, children),
     reason: WHO_SEES_IT,
     typed: name,
     cancel: now ? 'Keep waiting' : 'Keep it',

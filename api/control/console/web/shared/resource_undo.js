@@ -139,19 +139,23 @@ async function previewRestore(id, etag) {
   });
 }
 
+/** @param {Revision} revision */
+const stillWaits = ({ resource, deletion }) =>
+  resource?.delete_after && !resource.deleted_time && deletion !== 'scheduled';
+
 /**
- * Returns the newest version in which the deletion of the version `etag` still waits. An edit or a
- * postponement must not make a cancellation fail, because the deletion may be due any moment.
- * @param {string} id @param {string} etag
+ * Cancels the deletion that waits in the version `etag`. An edit or a postponement since then must
+ * not make that fail, because the deletion may be due any moment.
+ * @param {string} id @param {string} etag @param {string} reason @returns {Promise<Response>}
  */
-async function versionOfSameDeletion(id, etag) {
-  const revisions = await readRevisions(id, 100);
-  const shown = revisions.findIndex((one) => one.etag === etag);
-  /** @param {Revision} one */
-  const stillWaits = ({ resource, deletion }) =>
-    resource?.delete_after && !resource.deleted_time && deletion !== 'scheduled';
-  return shown > 0 && revisions.slice(0, shown).every(stillWaits) ? revisions[0].etag : etag;
-}
+const cancelDeletion = (id, etag, reason) =>
+  change('restore', id, etag, {})(reason).catch(async (error) => {
+    if (statusOf(error) !== 412) throw error;
+    const revisions = await readRevisions(id, 100);
+    const shown = revisions.findIndex((one) => one.etag === etag);
+    if (shown < 1 || !revisions.slice(0, shown).every(stillWaits)) throw error;
+    return cancelDeletion(id, revisions[0].etag, reason);
+  });
 
 /** @param {import('./resource_detail.js').Detail} detail */
 const askCancelDeletion = ({ id, name, etag }) =>
@@ -163,7 +167,7 @@ const askCancelDeletion = ({ id, name, etag }) =>
     confirm: 'Cancel the deletion',
     changed: changedSince(id, etag),
     async run({ reason }) {
-      await change('restore', id, await versionOfSameDeletion(id, etag), {})(reason);
+      await cancelDeletion(id, etag, reason);
       toast(`${name} will not be deleted.`);
     },
   });
@@ -228,9 +232,7 @@ export const cancelDeletionButton = (detail) =>
  */
 export function revisionActions(revision, { resource: current, etag, last }) {
   const { resource, removal } = revision;
-  /** @param {string} label @param {() => Promise<void>} open */
-  const button = (label, open) =>
-    action(label, open, { look: 'link', of: `transaction ${revision.tx}` });
+  const options = /** @type {const} */ ({ look: 'link', of: `transaction ${revision.tx}` });
   const isEarlier = current && resource && resource.generation < current.generation;
   return (
     mayEdit(last) &&
@@ -245,10 +247,10 @@ export function revisionActions(revision, { resource: current, etag, last }) {
       isEarlier &&
         !current.deleted_time &&
         !resource.deleted_time && [
-          button('Revert to this…', () => askRevert(current, etag, resource.generation)),
+          action('Revert to this…', () => askRevert(current, etag, resource.generation), options),
           ' · ',
         ],
-      button('Undo from here…', () => askUndo(revision)),
+      action('Undo from here…', () => askUndo(revision), options),
     )
   );
 }

@@ -2,6 +2,7 @@
 
 import { h } from '../lib/dom.js';
 import { count, fullName, number } from '../lib/format.js';
+import { sortedBy } from '../ui/filters.js';
 import { status } from '../ui/parts.js';
 import { differences } from './resource_differences.js';
 import { kindName } from './resources.js';
@@ -14,7 +15,7 @@ export const deletes = ({ action }) => action === 'delete';
 
 /** @param {Api['UndoChange'][]} changes */
 const deletionsFirst = (changes) =>
-  changes.toSorted((a, b) => Number(deletes(b)) - Number(deletes(a)));
+  sortedBy(changes, 'name').sort((a, b) => Number(deletes(b)) - Number(deletes(a)));
 
 /** @param {Api['UndoChange']} step */
 function outcome({ action, deletion }) {
