@@ -20,7 +20,10 @@ const childEffects = (children) => children.map((text) => ['kill', text]);
 const teardown = (planned, children) =>
   planned.delete_after
     ? [
-        ['ok', ['It stays active until ', deletionTime(planned), ', and you can cancel until then.']],
+        [
+          'ok',
+          ['It stays active until ', deletionTime(planned), ', and you can cancel until then.'],
+        ],
         ['kill', 'Its adapters then tear it down, together with the resources that it owns.'],
         ...childEffects(children),
       ]

@@ -71,11 +71,15 @@ export class Merge {
   /** @param {Resource} base @param {Resource} mine @param {Resource} theirs */
   constructor(base, mine, theirs) {
     this.versions = [base, mine, theirs].map(editable);
+    /** @type {Resource} */
     this.theirs = theirs;
     this.result();
   }
 
-  /** An undecided conflict has their value. @param {(boolean | undefined)[]} keepsMine */
+  /**
+   * An undecided conflict has their value.
+   * @param {(boolean | undefined)[]} keepsMine @returns {Resource}
+   */
   result(keepsMine = this.#keepsMine) {
     const [base, mine, theirs] = this.versions;
     this.#places = [];

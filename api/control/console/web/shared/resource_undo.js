@@ -149,7 +149,12 @@ const stillWaits = ({ resource, deletion }) =>
  * @param {string} id @param {string} etag @param {string} reason @returns {Promise<Response>}
  */
 const cancelDeletion = (id, etag, reason) =>
-  change('restore', id, etag, {})(reason).catch(async (error) => {
+  change(
+    'restore',
+    id,
+    etag,
+    {},
+  )(reason).catch(async (error) => {
     if (statusOf(error) !== 412) throw error;
     const revisions = await readRevisions(id, 100);
     const shown = revisions.findIndex((one) => one.etag === etag);

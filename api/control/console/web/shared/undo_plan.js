@@ -34,10 +34,12 @@ export function planTotals({ changes, conflicts }) {
     const many = one.replace(/^is /, 'are ').replace(' its ', ' their ');
     return [mark, h('b', `${count(n, 'resource')} ${n === 1 ? one : many}.`)];
   };
+  const steps = deletionsFirst(changes);
   return [
-    ...[...Map.groupBy(deletionsFirst(changes), outcome)].map(([what, steps]) =>
-      total(markOf(steps[0]), steps.length, what),
-    ),
+    ...[...new Set(steps.map(outcome))].map((what) => {
+      const alike = steps.filter((step) => outcome(step) === what);
+      return total(markOf(alike[0]), alike.length, what);
+    }),
     ...(conflicts.length ? [total('warn', conflicts.length, 'is left out for a conflict')] : []),
   ];
 }
