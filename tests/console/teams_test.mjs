@@ -67,7 +67,7 @@ export async function AnEditorChangesHerResourcesAndTakesThatBack() {
   await tab.press('Undo from here…', tab.page.locator('.tl li').first());
   await tab.sees('The cluster stray (team=pay) is deleted.', 'dialog');
   await picture(tab, 'member-undo');
-  await tab.answer({ Reason: 'It was wrong.' }, 'Undo 2 changes');
+  await tab.answer({ Reason: 'It was wrong.', 'to confirm': 'delete 1' }, 'Undo 2 changes');
   await tab.sees('spec.size 2 → 1');
   assert.deepEqual((await server.call(web.main.href)).spec, { size: 2 });
   await tab.press('Edit…');

@@ -184,7 +184,10 @@ paths:
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 500, default: 100}}
         - {name: since, in: query, schema: {type: string}, description: A seq or an RFC 3339 time.}
         - {name: until, in: query, schema: {type: string}, description: A seq or an RFC 3339 time.}
-        - {name: actor, in: query, schema: {type: string}}
+        - name: actor
+          in: query
+          schema: {type: string}
+          description: An id, a service token's name or a user's display name, in any letter case.
         - {name: action, in: query, schema: {type: string}}
         - {name: target, in: query, schema: {type: string}}
         - name: verb
@@ -194,7 +197,9 @@ paths:
         - name: about
           in: query
           schema: {type: string}
-          description: The target, its part after the last slash, or the detail name.
+          description: >-
+            The target, its part after the last slash, or the detail name. A device is also found by
+            its host name, and by the first 8 or more characters of its id.
       responses:
         '200':
           description: The oldest entries after `since`, or else the newest; ascending.
