@@ -12,6 +12,7 @@ constexpr std::chrono::minutes kClaimLockTime(3);
 constexpr std::chrono::seconds kClaimSignTime(15);
 constexpr std::chrono::seconds kClaimValidTime(10);
 constexpr std::chrono::seconds kClaimRenewalInterval(2);
+constexpr std::chrono::milliseconds kClaimPollInterval(100);
 
 engine::Deadline ClaimCallDeadline() {
   return engine::Deadline::After(kClaimSignTime - kClaimValidTime);
@@ -19,40 +20,62 @@ engine::Deadline ClaimCallDeadline() {
 
 }  // namespace
 
-SubjectClaim::SubjectClaim(engine::Engine& engine, DeadClaims& dead, const std::string& subject)
-    : rows_(engine.key_value()),
-      dead_(dead),
-      key_("claim/" + subject),
-      owner_("claimant/" + RandomToken(12)) {
+SubjectClaim::SubjectClaim(engine::Engine& engine, DeadClaims& dead)
+    : rows_(engine.key_value()), dead_(dead), owner_("claimant/" + RandomToken(12)) {
   // Only one process has a data directory open, so the claims of earlier ones are void.
   static const std::string this_process = RandomToken(12);
   if (engine.backend() == "file") {
-    key_ += "/" + this_process;
+    key_ending_ = "/" + this_process;
   }
 }
 
 SubjectClaim::~SubjectClaim() {
-  if (may_hold_ && !rows_.Unlock(key_, owner_, ClaimCallDeadline()).ok()) {
-    engine::MutexLock lock(dead_.mutex);
-    dead_.owners.insert(owner_);
+  const engine::Deadline deadline = ClaimCallDeadline();
+  for (const std::string& key : keys_) {
+    if (!rows_.Unlock(key, owner_, deadline).ok()) {
+      engine::MutexLock lock(dead_.mutex);
+      dead_.locks.emplace(key, owner_);
+    }
   }
 }
 
-absl::StatusOr<bool> SubjectClaim::Take() {
-  ASSIGN_OR_RETURN(const auto holder, rows_.Get(key_, ClaimCallDeadline()));
+absl::StatusOr<bool> SubjectClaim::Take(const std::string& subject, engine::Duration patience) {
+  const auto end = engine::Deadline::After(patience);
+  engine::Mutex mutex;
+  engine::CondVar never;
+  while (true) {
+    ASSIGN_OR_RETURN(const bool is_ours, TryLock("claim/" + subject + key_ending_));
+    if (is_ours || end.HasPassed()) {
+      return is_ours;
+    }
+    if (!keys_.empty()) {
+      RETURN_IF_ERROR(KeepAlive());
+    }
+    engine::MutexLock lock(mutex);
+    never.WaitUntil(mutex, engine::Deadline::After(kClaimPollInterval));
+  }
+}
+
+absl::StatusOr<bool> SubjectClaim::TryLock(const std::string& key) {
+  ASSIGN_OR_RETURN(const auto holder, rows_.Get(key, ClaimCallDeadline()));
   if (holder) {
     ASSIGN_OR_RETURN(const auto sign, rows_.Get(holder->value, ClaimCallDeadline()));
     if (engine::MutexLock lock(dead_.mutex);
-        !GUARD("requests.claim", !sign || dead_.owners.contains(holder->value))) {
+        !GUARD("requests.claim", !sign || dead_.locks.contains({key, holder->value}))) {
       return false;
     }
-    RETURN_IF_ERROR(rows_.Unlock(key_, holder->value, ClaimCallDeadline()).status());
+    RETURN_IF_ERROR(rows_.Unlock(key, holder->value, ClaimCallDeadline()).status());
     engine::MutexLock lock(dead_.mutex);
-    dead_.owners.erase(holder->value);
+    dead_.locks.erase({key, holder->value});
   }
   RETURN_IF_ERROR(Renew());
-  may_hold_ = true;
-  return rows_.TryLock(key_, owner_, kClaimLockTime, ClaimCallDeadline());
+  keys_.insert(key);
+  ASSIGN_OR_RETURN(const bool is_ours,
+                   rows_.TryLock(key, owner_, kClaimLockTime, ClaimCallDeadline()));
+  if (!is_ours) {
+    keys_.erase(key);
+  }
+  return is_ours;
 }
 
 absl::Status SubjectClaim::KeepAlive() {
@@ -67,7 +90,7 @@ absl::Status SubjectClaim::Renew() {
   const auto valid_until = engine::Deadline::After(kClaimValidTime);
   renew_at_ = engine::Deadline::After(kClaimRenewalInterval);
   RETURN_IF_ERROR(
-      rows_.Put(owner_, "", kClaimSignTime, may_hold_ ? valid_until_ : ClaimCallDeadline()));
+      rows_.Put(owner_, "", kClaimSignTime, keys_.empty() ? ClaimCallDeadline() : valid_until_));
   valid_until_ = valid_until;
   return absl::OkStatus();
 }

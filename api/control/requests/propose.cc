@@ -3,6 +3,7 @@
 #include "api/common/json_fields.h"
 #include "api/control/requests/review.h"
 #include "api/control/requests/routes.h"
+#include "api/control/shared/versions.h"
 #include "api/dispatch/commit.h"
 #include "api/policy/fields.h"
 #include "api/policy/messages.h"
@@ -36,6 +37,10 @@ std::optional<Response> PlanStatusChange(const Call& call, EffectWork& work) {
   const policy::Experiment* experiment = call.policy.good->FindExperiment(name);
   if (experiment == nullptr) {
     return ControlError(404, "experiment not found");
+  }
+  if (const std::string now = TextOr(experiment->json, "status", "draft");
+      NamesOtherVersion(*call.request, now)) {
+    return ControlError(412, "the experiment's status is now " + now);
   }
   if (experiment->status == status) {
     return ControlError(409, "experiment is already " + status);
@@ -143,8 +148,12 @@ std::optional<Response> PlanToggleChange(const Call& call, EffectWork& work) {
   if (call.policy.good == nullptr) {
     return PolicyNotLoaded();
   }
-  if (call.policy.good->FindToggle(name) == nullptr) {
+  const policy::Toggle* toggle = call.policy.good->FindToggle(name);
+  if (toggle == nullptr) {
     return ControlError(404, "toggle not found");
+  }
+  if (NamesOtherVersion(*call.request, VersionOfToggle(*toggle))) {
+    return ControlError(412, "the policy has another default, expiry or rule for the toggle");
   }
   work.audit =
       AuditDraftOf(call, kToggleAction, name, {{"change", change.summary}, {"reason", reason}});

@@ -11,23 +11,13 @@
 namespace api {
 namespace {
 
-constexpr std::chrono::microseconds kUnansweredTime = std::chrono::hours(1);
-
-// If a retry opened the pull request, its caller saw only a failure and is likely to ask again.
-projections::RequestedEffect UnansweredOr(const projections::Effects& effects,
-                                          const projections::RequestedEffect& fresh) {
-  for (const schemas::Effect* record : effects.NewestFirst()) {
-    if (schemas::Text(record->target()) != fresh.target) {
-      continue;
-    }
-    auto last = projections::RequestedEffect::From(*record);
-    if (last.subject != fresh.subject || last.state != "done" || last.retry_at < fresh.created_at) {
-      break;
-    }
-    last.state = "pending";
-    return last;
-  }
-  return fresh;
+// Says whether another effect has opened the pull request.
+bool IsPullRequestOfAnother(const projections::Effects& effects, const std::string& effect_id,
+                            const std::string& url) {
+  return !url.empty() && std::ranges::any_of(effects.NewestFirst(), [&](const auto* record) {
+    return schemas::Text(record->url()) == url && schemas::Text(record->state()) == "done" &&
+           schemas::Text(record->id()) != effect_id;
+  });
 }
 
 absl::StatusOr<StepDecision> CountAttempt(const projections::Effects& effects,
@@ -169,8 +159,7 @@ absl::StatusOr<StepDecision> BeginEffect(const EffectWork& work,
                                            .target = work.audit.target,
                                            .subject = work.Subject(),
                                            .created_at = context.clock};
-  const auto pending = effects->PendingFor(fresh.subject, context.footprint);
-  effect = pending ? *pending : work.is_decision() ? fresh : UnansweredOr(*effects, fresh);
+  effect = effects->PendingFor(fresh.subject, context.footprint).value_or(fresh);
   if (const auto* earlier = effects->Lookup<projections::EffectTable>(effect.id)) {
     // The attempts of an abandoned approval count, because one may have opened the pull request.
     effect.attempts = earlier->table().attempts();
@@ -202,11 +191,13 @@ absl::StatusOr<StepDecision> CompleteWork(const EffectWork& work, const std::str
                                           const std::string& url, bool is_retry,
                                           const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* effects, engine::ImageIn<projections::Effects>(context.view));
-  StepDecision decision{JsonResponse(200, CanonicalJson(JsonObject{{"prURL", url}}))};
+  const bool was_open = IsPullRequestOfAnother(*effects, effect_id, url);
+  StepDecision decision{
+      JsonResponse(200, CanonicalJson(JsonObject{{"prURL", url}, {"alreadyOpen", was_open}}))};
   if (work.is_decision()) {
     ASSIGN_OR_RETURN(decision, RecordDecision(work, url, context));
     const auto* ended = effects->Lookup<projections::EffectTable>(effect_id);
-    if (decision.response->status == 409 && ended != nullptr &&
+    if (decision.response->status == 409 && !was_open && ended != nullptr &&
         schemas::Text(ended->table().state()) == "abandoned") {
       return NoteLatePullRequest(*effects, projections::RequestedEffect::From(ended->table()), url,
                                  context);
@@ -233,9 +224,11 @@ absl::StatusOr<StepDecision> CompleteWork(const EffectWork& work, const std::str
       effect->last_error.clear();
       effect->url = url;
       effect->done_at = context.clock;
-      effect->retry_at = {is_retry ? context.clock.micros + kUnansweredTime.count() : 0};
+      effect->retry_at = {};
     }
-    decision.proposal.records.push_back(effects->Draft(*effect, context));
+    // A pull request is listed and tended once, under the effect that opened it.
+    decision.proposal.records.push_back(was_open ? effects->DraftErasure(*effect, context.footprint)
+                                                 : effects->Draft(*effect, context));
   }
   if (decision.response->status != 200 || decision.proposal.records.empty()) {
     return StepDecision{decision.response};

@@ -4,9 +4,9 @@
 
 namespace api {
 
-absl::Status CloneTurns::Enter(const std::string& subject) {
+absl::Status CloneTurns::Enter(const std::string& subject, bool is_only) {
   engine::MutexLock lock(mutex_);
-  if (!GUARD("requests.one-place", std::ranges::count(subjects_, subject) == 0)) {
+  if (is_only && !GUARD("requests.one-place", std::ranges::count(subjects_, subject) == 0)) {
     return absl::AlreadyExistsError(subject);
   }
   if (std::ssize(subjects_) == kPlaces) {

@@ -17,9 +17,9 @@ class CloneTurns {
  public:
   static constexpr int kPlaces = 1 + 16;
 
-  // Blocks until the earlier calls have left. Fails at once with kAlreadyExists if one of them has
-  // the same subject, or with kResourceExhausted if all places are taken.
-  absl::Status Enter(const std::string& subject);
+  // Blocks until the earlier calls have left. Fails at once with kResourceExhausted if all places
+  // are taken, or with kAlreadyExists if a call has the same subject and this one `is_only`.
+  absl::Status Enter(const std::string& subject, bool is_only);
   void Leave();
 
   // Returns false if a call has the clone or waits for it. Only one thread may retry.

@@ -71,9 +71,12 @@ std::string EffectWork::ToJson() const {
   return text;
 }
 
+std::string EffectWork::Change() const {
+  return "change/" + TokenHash(CanonicalJson(JsonOfEdits(edits)));
+}
+
 std::string EffectWork::Subject() const {
-  return is_decision() ? "request/" + audit.target
-                       : "change/" + TokenHash(CanonicalJson(JsonOfEdits(edits)));
+  return is_decision() ? "request/" + audit.target : Change();
 }
 
 bool EffectWork::Overlaps(const EffectWork& other) const {

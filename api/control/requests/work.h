@@ -24,7 +24,9 @@ struct EffectWork {
   std::string ToJson() const;
 
   bool is_decision() const { return audit.action.starts_with("request."); }
-  // Names the request, or else the change, whoever asks for it and why.
+  // Names the edits, whoever asks for them and why.
+  std::string Change() const;
+  // Names the request, or else the change.
   std::string Subject() const;
   // Says whether both may edit the same field of a document.
   bool Overlaps(const EffectWork& other) const;

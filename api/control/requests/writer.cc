@@ -19,10 +19,39 @@ constexpr std::size_t kMaxWaitingDecisions = 1024;
 constexpr std::chrono::seconds kWriterRouteTime(130);
 constexpr std::chrono::seconds kStepTime(10);
 constexpr std::chrono::minutes kUpkeepInterval(1);
+// A call waits this long for another replica that proposes the same change.
+constexpr std::chrono::minutes kSameChangePatience(1);
+// Each costs a call of the forge.
+constexpr std::size_t kMostEqualBranches = 5;
 
-Response SubjectIsBusy(const EffectWork& work) {
-  return ControlError(
-      409, work.is_decision() ? "request is being decided" : "this change is being proposed");
+Response RequestIsBusy() {
+  return ControlError(409, "request is being decided");
+}
+
+// Returns the branches of the newest pull requests that were opened for the same edits.
+std::vector<std::string> BranchesOfChange(const engine::View& view, const EffectWork& work) {
+  std::vector<std::string> branches;
+  const auto effects = engine::ImageIn<projections::Effects>(view);
+  if (!effects.ok()) {
+    return branches;
+  }
+  const std::string change = work.Change();
+  for (const schemas::Effect* record : (*effects)->NewestFirst()) {
+    if (schemas::Text(record->state()) != "done" ||
+        schemas::Text(record->kind()) != work.audit.action ||
+        branches.size() == kMostEqualBranches) {
+      continue;
+    }
+    const EffectWork earlier = EffectWork::FromJson(schemas::Text(record->work()));
+    if (earlier.Change() != change) {
+      continue;
+    }
+    const std::string id(schemas::Text(record->id()));
+    if (const auto branch = BranchOf(earlier.ToPullRequest(id)); branch.ok()) {
+      branches.push_back(*branch);
+    }
+  }
+  return branches;
 }
 
 Response NotRecorded(const EffectWork& work, const std::string& url, const absl::Status& why) {
@@ -126,9 +155,9 @@ Response PolicyWriter::Run(const Call& call, const EffectWork& work) {
     turns_.AwaitRetryOf(work.Subject());
     return RunClaimed(call, work, deadline);
   }
-  if (const absl::Status turn = turns_.Enter(work.Subject()); !turn.ok()) {
+  if (const absl::Status turn = turns_.Enter(work.Subject(), work.is_decision()); !turn.ok()) {
     return absl::IsAlreadyExists(turn)
-               ? SubjectIsBusy(work)
+               ? RequestIsBusy()
                : ControlError(503, engine::MessageOf(turn)).With("Retry-After", "5");
   }
   const absl::Cleanup leave = [this] { turns_.Leave(); };
@@ -160,13 +189,10 @@ StepResult PolicyWriter::Commit(const Call* call, const CommitStep& step) {
 
 Response PolicyWriter::RunClaimed(const Call& call, const EffectWork& work,
                                   engine::Deadline deadline) {
-  SubjectClaim claim(store_.engine(), dead_claims_, work.Subject());
-  const absl::StatusOr<bool> is_ours = claim.Take();
-  if (!is_ours.ok()) {
-    return StateUnavailable();
-  }
-  if (!*is_ours) {
-    return SubjectIsBusy(work);
+  SubjectClaim claim(store_.engine(), dead_claims_);
+  if (const auto is_ours = work.is_decision() ? claim.Take(work.Subject()) : true;
+      !is_ours.value_or(false)) {
+    return is_ours.ok() ? RequestIsBusy() : StateUnavailable();
   }
   if (work.edits.empty()) {
     const auto done = Commit(&call, std::bind_front(CompleteWork, work, "", "", false));
@@ -174,6 +200,10 @@ Response PolicyWriter::RunClaimed(const Call& call, const EffectWork& work,
       is_upkeep_due_ = true;
     }
     return done.ok() ? **done : NotRecorded(work, "", done.status());
+  }
+  if (const auto is_ours = claim.Take(work.Change(), kSameChangePatience);
+      !is_ours.value_or(false)) {
+    return is_ours.ok() ? ControlError(409, "this change is being proposed") : StateUnavailable();
   }
   if (call.request->Header("Idempotency-Key")) {
     // A call with the same key may have finished since the handler looked.
@@ -183,7 +213,13 @@ Response PolicyWriter::RunClaimed(const Call& call, const EffectWork& work,
     }
   }
   projections::RequestedEffect effect;
-  const auto end = EndAfter(nullptr, std::bind_front(BeginEffect, work, std::ref(effect)));
+  const StepResult begun = Commit(nullptr, std::bind_front(BeginEffect, work, std::ref(effect)));
+  if (absl::IsUnknown(begun.status())) {
+    return ControlError(503, "state store unavailable; Halo may still open the pull request",
+                        Outcome::kUnknown)
+        .With("Retry-After", "1");
+  }
+  const std::optional<Response> end = begun.value_or(StateUnavailable());
   return end ? *end : Attempt(&call, effect, claim, deadline);
 }
 
@@ -202,6 +238,7 @@ Response PolicyWriter::Attempt(const Call* call, projections::RequestedEffect ef
   }
   proposals::PullRequest request = work.ToPullRequest(effect.id);
   request.is_repeated = effect.attempts > 1;
+  request.equal_branches = BranchesOfChange(*store_.main().Last(), work);
   const absl::StatusOr<std::string> url =
       effect.url.empty() ? OpenPullRequest(repository_, request, limit) : effect.url;
   Response response;
@@ -216,11 +253,13 @@ Response PolicyWriter::Attempt(const Call* call, projections::RequestedEffect ef
     response = NotRecorded(work, *url, done.status());
   } else {
     effect.last_error = engine::MessageOf(url.status());
-    response = PullRequestFailure(url.status());
+    response = ControlError(
+        502, "could not open the pull request yet, and Halo will try again: " + effect.last_error);
   }
   if (absl::IsInvalidArgument(url.status()) || absl::IsAlreadyExists(url.status())) {
     effect.state = "abandoned";
-    response = effect.kind == kToggleAction ? ControlError(422, effect.last_error) : response;
+    response = effect.kind == kToggleAction ? ControlError(422, effect.last_error)
+                                            : PullRequestFailure(url.status());
   }
   const bool is_bad_input = response.status == 422 && effect.attempts == 1;
   if (!is_bad_input) {
@@ -251,8 +290,10 @@ void PolicyWriter::RetryDue() {
       return;
     }
     const absl::Cleanup leave = [this] { turns_.LeaveRetry(); };
-    SubjectClaim claim(store_.engine(), dead_claims_, effect.subject);
-    if (claim.Take().value_or(false) &&
+    SubjectClaim claim(store_.engine(), dead_claims_);
+    const EffectWork work = EffectWork::FromJson(effect.work);
+    if (claim.Take(effect.subject).value_or(false) &&
+        (!work.is_decision() || claim.Take(work.Change()).value_or(false)) &&
         !EndAfter(nullptr,
                   std::bind_front(BeginRetry, std::cref(*org), provisioning_, std::ref(effect)))) {
       Attempt(nullptr, effect, claim, engine::Deadline::Infinite());

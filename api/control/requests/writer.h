@@ -38,7 +38,7 @@ class PolicyWriter {
   // Runs `step` under the Idempotency-Key of `call`, if that is given. Blocks for up to 10 seconds.
   StepResult Commit(const Call* call, const CommitStep& step);
   Response RunClaimed(const Call& call, const EffectWork& work, engine::Deadline deadline);
-  // `call` is null in a retry.
+  // `call` is null in a retry. `claim` has had the change since before `effect` was last stored.
   Response Attempt(const Call* call, projections::RequestedEffect effect, SubjectClaim& claim,
                    engine::Deadline deadline);
   void RetryDue();

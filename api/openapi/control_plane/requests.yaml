@@ -123,6 +123,10 @@ paths:
       summary: Propose another status for an experiment
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}}
+        - name: If-Match
+          in: header
+          description: The present `status`, in double quotes. Another status gives 412.
+          schema: {type: string}
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/StatusProposal'}}}
@@ -135,6 +139,7 @@ paths:
         '403': {$ref: '#/components/responses/Error'}
         '404': {$ref: '#/components/responses/Error'}
         '409': {$ref: '#/components/responses/Error'}
+        '412': {$ref: '#/components/responses/Error'}
         '422': {$ref: '#/components/responses/Error'}
         '500': {$ref: '#/components/responses/Error'}
         '501': {$ref: '#/components/responses/Error'}
@@ -147,6 +152,10 @@ paths:
       summary: Propose a change to a toggle
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}}
+        - name: If-Match
+          in: header
+          description: The `version` of the toggle, in double quotes. Another version gives 412.
+          schema: {type: string}
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/ToggleProposal'}}}
@@ -159,6 +168,7 @@ paths:
         '403': {$ref: '#/components/responses/Error'}
         '404': {$ref: '#/components/responses/Error'}
         '409': {$ref: '#/components/responses/Error'}
+        '412': {$ref: '#/components/responses/Error'}
         '422': {$ref: '#/components/responses/Error'}
         '500': {$ref: '#/components/responses/Error'}
         '501': {$ref: '#/components/responses/Error'}
@@ -234,6 +244,7 @@ components:
       required: [prURL]
       properties:
         prURL: {type: string}
+        alreadyOpen: {type: boolean, description: An equal proposal had opened it before.}
     EffectList:
       type: object
       required: [effects]

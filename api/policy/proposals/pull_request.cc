@@ -105,6 +105,12 @@ absl::StatusOr<std::string> FindOrCreatePullRequest(const Repository& repository
   if (found.ok() ? !found->empty() : request.has_marker || !absl::IsUnavailable(found.status())) {
     return found;
   }
+  for (const std::string& equal : request.equal_branches) {
+    ASSIGN_OR_RETURN(const std::optional<Pull> pull, forge->Find(equal));
+    if (pull && pull->is_open()) {
+      return pull->url;
+    }
+  }
   RETURN_IF_ERROR(worktree.Stage(request));
   ASSIGN_OR_RETURN(const std::string body, WholeBody(worktree, request, branch));
   const std::string title = TitleOf(request);

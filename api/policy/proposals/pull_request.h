@@ -48,6 +48,8 @@ struct PullRequest {
   bool is_repeated = false;
   // Finding a closed or merged pull request fails with kFailedPrecondition. Not with a marker.
   bool must_be_open = false;
+  // These branches have the same edits. If one has an open pull request, no other is opened.
+  std::vector<std::string> equal_branches = {};
 };
 
 // Checks the settings without running git. Blocks on the disk. Fails with kFailedPrecondition.

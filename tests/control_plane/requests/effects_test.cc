@@ -97,7 +97,6 @@ TEST_P(EffectTest, ARepeatedProposalGetsThePullRequestThatARetryOpened) {
       Eventually([&] { return a().Get("/api/v1/effects").At("/effects/0/state") == "done"; }));
   Restart();
   EXPECT_EQ(propose().At("/prURL"), Forge::UrlOf(1));
-  EXPECT_EQ(propose().At("/prURL"), Forge::UrlOf(2));
 }
 
 TEST_P(EffectTest, SixteenCallsWaitForTheCloneAndOtherDecisionsPassThem) {
@@ -149,7 +148,7 @@ TEST_P(EffectTest, ACrashAtAnyCallOfGitOrGhEndsWithOnePullRequest) {
   const std::vector<std::string> env = {"FORGE=" + PathOf("forge")};
   Restart(env);
   ForCrashPoints(4, [&](int point, int round) {
-    const std::string id = Ask(a()).At("/id");
+    const std::string id = Ask(a(), std::to_string(round) + "@example.com").At("/id");
     Write("forge/fuse", std::to_string(point) + "\n");
     if (AtOnce(1, [&](int) { return Decide(a(), id).status; }) == "200x1") {
       return false;
@@ -212,7 +211,7 @@ TEST_P(EffectStoreTest, ACrashAtAnyStatementOfARequestLeavesNoHalf) {
 TEST_P(EffectStoreTest, ACrashAtAnyStatementOfAnApprovalEndsWithOnePullRequest) {
   StartBehindProxy();
   ForCrashPoints(10, [&](int point, int round) {
-    const std::string id = Ask(a()).At("/id");
+    const std::string id = Ask(a(), std::to_string(round) + "@example.com").At("/id");
     const bool has_crashed = Crashes(point, "200", [&](int) { return Decide(a(), id).status; });
     Sql("update halo_kv set expires_at = expires_at - interval '15 seconds'");
     ExpectRetryFinishes(id, round);

@@ -90,9 +90,9 @@ TEST_P(AccessRequestTest, C23AFailedApprovalStaysPendingAndCanBeRepeated) {
   StartWriters();
   const std::string id = Ask(a(), kAlice, "mcp-server", "wiki").At("/id");
   forge->BeforeGh("echo 'no https://bot:p@ss@git.example.com/a?key=b' >&2; exit 1");
-  EXPECT_EQ(
-      Decide(a(), id).Said(),
-      "502 could not open policy PR: gh pr create failed: no https://***@git.example.com/a?***");
+  EXPECT_EQ(Decide(a(), id).Said(),
+            "502 could not open the pull request yet, and Halo will try again: "
+            "gh pr create failed: no https://***@git.example.com/a?***");
   EXPECT_EQ(Story(other(), id), "pending pending request.create");
   const std::string records = a().Get("/api/v1/streams/effects/records").body;
   EXPECT_THAT(records, HasSubstr(id));

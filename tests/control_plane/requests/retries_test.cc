@@ -94,16 +94,5 @@ TEST_P(SecondAttemptTest, ALaterProposalSupersedesThoseForItsField) {
   EXPECT_EQ(EffectAt("2/state"), "abandoned");
 }
 
-TEST_P(SecondAttemptTest, AnEqualProposalIsRefusedWhileTheFirstRuns) {
-  HoldGh();
-  const auto pause = [&](int) {
-    const Answer answer =
-        a().Post("/api/v1/experiments/opus-canary/status", R"({"status":"paused"})");
-    ReleaseGh();
-    return answer.status;
-  };
-  EXPECT_EQ(AtOnce(2, pause), "200x1 409x1");
-}
-
 }  // namespace
 }  // namespace plane

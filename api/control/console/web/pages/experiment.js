@@ -4,7 +4,7 @@ import { get, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { count, dollars, number, people, percent, sentence, signed } from '../lib/format.js';
 import { may, state } from '../lib/state.js';
-import { effectsPart } from '../shared/effects.js';
+import { effectsPart, openedText } from '../shared/effects.js';
 import {
   audience,
   experimentStatus,
@@ -28,7 +28,6 @@ import {
   named,
   note,
   part,
-  pullRequest,
   say,
   soft,
   status,
@@ -56,8 +55,9 @@ function proposals({ name, status: now }) {
       action(
         label,
         async () => {
-          const { prURL } = await post('experiments/{name}/status', { name }, { status: to });
-          toast([pullRequest(prURL), ` is open. Once it is merged, ${name} is ${to}.`]);
+          const seen = `"${now}"`;
+          const opened = await post('experiments/{name}/status', { name, seen }, { status: to });
+          toast([openedText(opened), ` Once it is merged, ${name} is ${to}.`]);
         },
         { of: name },
       ),

@@ -1,6 +1,6 @@
 // My tools: a user's own tools, devices and requests.
 
-import { fromPolicy, get, post } from '../lib/api.js';
+import { UNVERSIONED, fromPolicy, get, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { some } from '../lib/format.js';
 import { state } from '../lib/state.js';
@@ -15,8 +15,10 @@ import {
   facts,
   field,
   head,
+  note,
   outside,
   part,
+  pullRequest,
   rows,
   soft,
   status,
@@ -49,18 +51,27 @@ const tools = (profile) =>
     facts({ 'MCP servers': some(profile.mcpServers, 50), Sandbox: profile.sandbox }),
   );
 
-/** @param {Api['CatalogItem']} wanted */
-const askFor = ({ kind, item, needsTicket }) =>
+/** @param {Api['CatalogItem']} wanted @param {string} [prURL] That of an earlier approval. */
+const askFor = ({ kind, item, needsTicket }, prURL) =>
   ask({
     title: itemName({ kind, item }),
-    effects: [['busy', 'An approver decides. You get it once the policy has been changed.']],
+    effects: [
+      Boolean(prURL) && [
+        'warn',
+        [
+          'This is approved. Ask again only if its pull request was closed.',
+          note(pullRequest(prURL)),
+        ],
+      ],
+      ['busy', 'An approver decides. You get it once the policy has been changed.'],
+    ],
     fields: () =>
       needsTicket && field('Ticket', h('input', { name: 'ticket', autocomplete: 'off' })),
     reason: 'The approvers see this',
     cancel: 'Cancel',
     confirm: 'Send the request',
     async run({ reason, ticket }) {
-      await post('requests', {}, { kind, item, justification: reason, ticket });
+      await post('requests', { seen: UNVERSIONED }, { kind, item, justification: reason, ticket });
       toast('Your request is pending.');
     },
   });
@@ -73,7 +84,7 @@ const withdraw = (request) =>
     cancel: 'Keep the request',
     confirm: 'Withdraw the request',
     async run() {
-      await post('requests/{id}/withdraw', { id: request.id }, {});
+      await post('requests/{id}/withdraw', { id: request.id, seen: UNVERSIONED });
       toast('Your request is withdrawn.');
     },
   });
@@ -82,11 +93,14 @@ const withdraw = (request) =>
 function offer(item, requests) {
   const name = itemName(item);
   const last = requests.find((request) => itemName(request) === name);
+  const approved = last?.status === 'approved' ? last : undefined;
   return h(
     'li',
     { key: name },
     h('b', name),
-    soft(last?.status === 'approved' ? 'Approved. It waits for a change of policy.' : item.desc),
+    approved
+      ? soft('Approved. It waits for a change of policy.', note(pullRequest(approved.prURL)))
+      : soft(item.desc),
     h(
       'div.acts',
       last?.status === 'pending'
@@ -94,7 +108,9 @@ function offer(item, requests) {
             soft('Asked ', time(last.createdAt)),
             action('Withdraw…', () => withdraw(last), { of: name }),
           ]
-        : action('Ask…', () => askFor(item), { of: name }),
+        : action(approved ? 'Ask again…' : 'Ask…', () => askFor(item, approved?.prURL), {
+            of: name,
+          }),
     ),
   );
 }

@@ -103,7 +103,7 @@ const delivers = ({ harnesses = {}, routes = {} }) =>
 
 /** @param {Route} route */
 export async function load({ id: name, query: { user, groups, ring } }) {
-  const [{ toggle, history, preview }, reach] = await Promise.all([
+  const [{ toggle, version, history, preview }, reach] = await Promise.all([
     get('toggles/{name}', { name, ...(user?.trim() && { user, groups: groupsIn(groups), ring }) }),
     get('reach'),
   ]);
@@ -114,7 +114,7 @@ export async function load({ id: name, query: { user, groups, ring } }) {
       [toggleStatus(toggle), '. ', h('bdi', toggle.description)],
       may('admin') &&
         (state.me.features.proposals
-          ? action('Propose a change…', () => askProposal(toggle))
+          ? action('Propose a change…', () => askProposal(toggle, version))
           : h('small', 'To propose changes here, set policyRepoDir in the portal file.')),
       killButton({ kind: 'toggle', name, people: reached }, toggle.kill),
     ),

@@ -1,17 +1,21 @@
 // The dialog that proposes a change to a toggle. It sends only what the user has changed.
 
-import { post } from '../lib/api.js';
+import { UNVERSIONED, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { capital } from '../lib/format.js';
+import { openedText } from '../shared/effects.js';
 import { ask } from '../ui/dialog.js';
-import { field, pullRequest } from '../ui/parts.js';
+import { field } from '../ui/parts.js';
 import { toast } from '../ui/toast.js';
 
 const LISTS = /** @type {const} */ (['rings', 'groups', 'users']);
 
-/** @param {Api['Toggle']} toggle @param {number} chosen */
-function fields({ rules, expires, default: isOn }, chosen) {
+/** @param {Api['Toggle']} toggle @param {Record<string, string>} values */
+function fields({ rules, expires, default: isOn }, values) {
+  const chosen = Number(values.rule ?? 0);
   const rule = rules[chosen];
+  // Right after a choice, the values are still those of the rule that was shown before.
+  const isEdited = values.shown === String(chosen) && Boolean(ruleChanges(rule, values));
   return [
     h(
       'div.pair',
@@ -32,13 +36,17 @@ function fields({ rules, expires, default: isOn }, chosen) {
         h(
           'select',
           { name: 'rule' },
-          rules.map(({ name }, i) => h('option', { value: i }, name ?? `Rule ${i + 1}`)),
+          rules.map(({ name }, i) =>
+            h('option', { value: i, disabled: isEdited && i !== chosen }, name ?? `Rule ${i + 1}`),
+          ),
         ),
+        rules.length > 1 ? 'One rule in each proposal' : undefined,
       ),
     rule &&
       h(
         'div.pair',
         { key: chosen },
+        h('input', { name: 'shown', type: 'hidden', value: String(chosen) }),
         field(
           'Percent',
           h('input', {
@@ -84,21 +92,26 @@ function ruleChanges(rule, values) {
   return Object.keys(changes).length > 0 && { rule: rule.name ?? values.rule, ...changes };
 }
 
-/** @param {Api['Toggle']} toggle */
-export const askProposal = (toggle) =>
+/** @param {Api['Toggle']} toggle @param {string} [version] */
+export const askProposal = (toggle, version) =>
   ask({
     title: `Propose a change to ${toggle.name}`,
     effects: [['busy', 'This opens a pull request. Nothing changes until someone merges it.']],
-    fields: ({ rule = '0' }) => fields(toggle, Number(rule)),
+    fields: (values) => fields(toggle, values),
     reason: 'The pull request shows this',
     cancel: 'Cancel',
     confirm: 'Propose the change',
     async run(values) {
       const { reason, expires, rule } = values;
+      if (toggle.expires && !expires) {
+        throw new Error(
+          'A proposal cannot remove the expiry date. Choose a date, or edit the policy',
+        );
+      }
       const isOn = values.default === 'On';
-      const { prURL } = await post(
+      const opened = await post(
         'toggles/{name}/propose',
-        { name: toggle.name },
+        { name: toggle.name, seen: version ? `"${version}"` : UNVERSIONED },
         {
           reason,
           ...(isOn !== toggle.default && { default: isOn }),
@@ -106,6 +119,6 @@ export const askProposal = (toggle) =>
           ...(rule && ruleChanges(toggle.rules[Number(rule)], values)),
         },
       );
-      toast([pullRequest(prURL), ' is open and waits for a merge.']);
+      toast([openedText(opened), ' It waits for a merge.']);
     },
   });

@@ -9,6 +9,12 @@ import { table } from '../ui/table.js';
 const PAGES = { experiment: 'experiments', rollout: 'rollouts', toggle: 'toggles' };
 const MOST_ON_A_DETAIL = 10;
 
+/** Links to the pull request of a proposal. @param {Api['OpenedPullRequest']} answer */
+export const openedText = ({ prURL, alreadyOpen }) => [
+  pullRequest(prURL),
+  alreadyOpen ? ' already proposes this.' : ' is open.',
+];
+
 /** @param {Pick<Api['Effect'], 'kind'>} effect */
 const nounOf = ({ kind }) => kind.split('.')[0];
 
