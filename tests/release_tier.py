@@ -44,7 +44,7 @@ PARTS = {
     "upgrade": deploy("*UpgradeTest.*", "RollTest.*", "SideBySideTest.*", "UndoBesideTest.*",
                       "LibraryBarrierTest.*", "ReleasedCommandsTest.*", "SameDecisionsTest.*"),
     "services": deploy("Balance*", "CollectorExampleTest.*", "DatabaseTest.*", "EvidenceTest.*",
-                       "GiteaTest.*", "RestoreTest.*", "TraefikTest.*", "SoakAdministratorTest.*",
+                       "Gitea*", "RestoreTest.*", "TraefikTest.*", "SoakAdministratorTest.*",
                        "*AsASubproject"),
     "sweep": "sweep 15",
     "sweep-others": "sweep --tenth 14 newest",

@@ -37,62 +37,6 @@ async function killAndRestore(role) {
 export const AnOperatorKillsWithAReasonAndRestores = () => killAndRestore('operator');
 export const AnAdminKillsWithAReasonAndRestores = () => killAndRestore('admin');
 
-async function proposeEachStatus(role) {
-  const tab = await open(company(), role, 'experiments');
-  for (const [name, verb, status] of [
-    ['smart-next', 'pause', 'paused'],
-    ['smart-next', 'end', 'concluded'],
-    [/^long-context/, 'start', 'running'],
-  ]) {
-    await tab.go('experiments');
-    await tab.follow(name);
-    await tab.press(`Propose ${verb}`);
-    await tab.sees(`is ${status}.`, '.toast:has(a[href$="/pull/7"])');
-    assert.ok(tab.server.proposed(`status-${status}`).includes(`+status: ${status}`));
-  }
-}
-
-export const AnOperatorProposesEachStatus = () => proposeEachStatus('operator');
-export const AnAdminProposesEachStatus = () => proposeEachStatus('admin');
-
-export async function ARefusedToggleProposalCanBeCorrected() {
-  const tab = await open(company(), 'admin', 'toggles/web-search');
-  tab.expected = /422/;
-  await tab.press('Propose a change…');
-  await tab.fill('Reason', 'More people want it.');
-  await tab.fill('Rings', 'nowhere');
-  await tab.press('Propose the change');
-  await tab.sees('nowhere', 'dialog [role=alert]');
-  await tab.answer({ Rings: 'stable', Percent: '0', Expires: '2098-02-03' }, 'Propose the change');
-  await tab.sees('More people want it.', '.tl');
-  for (const line of [/^\+.*stable/m, /^-.*beta/m, /^\+ +percent: 0/m, /^\+.*2098-02-03/m]) {
-    assert.match(tab.server.proposed('toggle-web-search'), line);
-  }
-}
-
-export async function ADeveloperFollowsRequestsToTheirDecisions() {
-  const home = await open(company(), 'mila', 'kiosk');
-  const desk = await open(company(), 'approver', 'approvals?q=mila');
-  for (const item of ['Join ring beta', 'Model large']) {
-    await home.press('Ask…', home.row(item));
-    await home.answer({ Reason: 'I test things.' }, 'Send the request');
-  }
-  await desk.sees('Model large');
-  await desk.press('Approve', desk.row('Join ring beta'));
-  await home.has('.tl a[href="https://git.example.com/acme/policy/pull/7"]');
-  assert.match(home.server.proposed('request'), /^\+.*mila@example.com/m);
-  await desk.press('Deny…', desk.row('Model large'));
-  await desk.answer({ Reason: 'It costs too much.' }, 'Deny the request');
-  await home.sees('It costs too much.');
-
-  const own = await desk.server.request('Approver', 'model', 'large');
-  await desk.fill('Filter', 'approver@');
-  await desk.sees('Your own request');
-  assert.deepEqual(await desk.texts('main .btn'), []);
-  // A later test of this lane counts the approver's buttons, and this request would add one.
-  await desk.server.call(`requests/${own.id}/deny`, {});
-}
-
 export async function ADeveloperEnrollsALaptopWithTheCopiedCommand() {
   const tab = await open(company(), 'kim', 'kiosk', {
     permissions: ['clipboard-read', 'clipboard-write'],

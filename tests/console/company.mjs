@@ -1,4 +1,4 @@
-// A server with a policy, an identity provider, a registry, a git remote and some life in it.
+// A server with a policy, an identity provider, a registry, a forge and some life in it.
 // The tests of a lane share it, so each leaves alone what others read.
 
 import { execFileSync } from 'node:child_process';
@@ -6,6 +6,8 @@ import { generateKeyPairSync, randomUUID } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
+import { hostPolicy } from './forge.mjs';
+import { runAdapter } from './runner.mjs';
 import {
   SESSION_KEY,
   Server,
@@ -24,6 +26,9 @@ export const ARABIC = 'أحتاج إلى قراءة التذاكر من داخل
 export const LONG = 'averylongname'.repeat(12);
 export const CLUSTERS = '/api/hyperfleet/v1/clusters';
 const ADAPTERS = ['validation', 'dns', 'pullsecret', 'hypershift'];
+const DNS_SCRIPT = `case $input in
+  *us-east*) echo 'The quota of its zone is used up.' >&2; exit 1 ;;
+esac`;
 
 /** Serves a real provider, which logs olga in as a viewer without asking. */
 async function serveProvider({ server, url }, halo) {
@@ -74,14 +79,10 @@ class Company extends Server {
       /listening on ([\d.:]+)"/,
       { cwd: makeFolder({ config }) },
     );
-    const env = {
-      PATH: process.env.PATH,
-      HOME: cwd,
-      ISSUER: provider.url,
-      REPOSITORY: `http://${registry}/v2/releases`,
-    };
+    const env = { PATH: process.env.PATH, HOME: cwd, REPOSITORY: `http://${registry}/v2/releases` };
     const script = fileURLToPath(new URL('prepare.sh', import.meta.url));
     this.digest = String(execFileSync(script, { cwd, env })).trim();
+    this.forge = await hostPolicy(cwd, provider.url);
     writeFileSync(`${cwd}/secret`, SESSION_KEY);
     writeFileSync(
       `${cwd}/portal.json`,
@@ -96,7 +97,7 @@ class Company extends Server {
         halodSHA256: { 'linux-amd64': '0'.repeat(64) },
         codespacesURL: 'https://spaces.example.com/{ring}',
         supportURL: 'https://help.example.com/',
-        policyRepoDir: `${cwd}/clone`,
+        ...this.forge.portal,
       }),
     );
     await this.serveSink();
@@ -160,11 +161,34 @@ class Company extends Server {
     await this.request(LONG, 'ring-opt-in', 'beta', `${MARKUP} ${LONG}`);
     const denied = await this.request('alice', 'model', 'large', 'I write the release notes.');
     await this.call(`requests/${denied.id}/deny`, { note: 'Try the smart one first.' });
-    await this.cluster('eu-west-prod-01', ADAPTERS);
-    await this.report(await this.cluster('us-east-batch-11', ['validation']), 'dns', 'False');
-    const { href } = await this.cluster('eu-west-prod-03', ADAPTERS);
-    this.waiting = await this.call(href, { spec: { nodes: 60, note: MARKUP } }, undefined, 'PATCH');
-    for (const adapter of ADAPTERS.slice(0, 3)) await this.report(this.waiting, adapter);
+    await this.populateClusters();
+  }
+
+  /** A runner that has stopped leaves the later clusters and changes without its report. */
+  async populateClusters() {
+    const runners = await Promise.all(
+      ADAPTERS.map((name) => runAdapter(this, name, 'Cluster', name === 'dns' ? DNS_SCRIPT : '')),
+    );
+    const reconcile = async (change) => {
+      const cluster = await change;
+      for (const runner of runners) await runner.reported(cluster);
+      return cluster;
+    };
+    const create = (name) =>
+      this.call(CLUSTERS, {
+        kind: 'Cluster',
+        name,
+        spec: { nodes: 40 },
+        labels: { region: name.slice(0, 7) },
+      });
+    await reconcile(create('eu-west-prod-01'));
+    const { href } = await reconcile(create('eu-west-prod-03'));
+    await runners.pop().stop();
+    const spec = { nodes: 60, note: MARKUP };
+    this.waiting = await reconcile(this.call(href, { spec }, undefined, 'PATCH'));
+    await runners.pop().stop();
+    await reconcile(create('us-east-batch-11'));
+    await Promise.all(runners.map((runner) => runner.stop()));
   }
 
   async populateTokens() {
@@ -192,36 +216,7 @@ class Company extends Server {
   request = (name, kind, item, justification = 'I need it.') =>
     this.call('requests', { kind, item, justification }, as(name));
 
-  async cluster(name, adapters) {
-    const cluster = await this.call(CLUSTERS, {
-      kind: 'Cluster',
-      name,
-      spec: { nodes: 40 },
-      labels: { region: name.slice(0, 7) },
-    });
-    for (const adapter of adapters) await this.report(cluster, adapter);
-    return cluster;
-  }
-
-  report({ href, generation }, adapter, status = 'True') {
-    const message = status === 'True' ? 'It is ready.' : 'The quota of its zone is used up.';
-    const conditions = ['Available', 'Applied', 'Health'].map((type) => ({
-      type,
-      status,
-      message,
-    }));
-    return this.call(`${href}/statuses`, { adapter, observed_generation: generation, conditions });
-  }
-
-  /** Returns the diffs of the pushed branches whose names begin with `prefix`. */
-  proposed = (prefix) =>
-    String(
-      execFileSync(
-        'git',
-        ['--git-dir=remote.git', 'log', '-p', `--branches=halos/${prefix}*`, '^main'],
-        { cwd: this.folder },
-      ),
-    );
+  proposed = (prefix) => this.forge.proposed(prefix);
 }
 
 export const company = () =>

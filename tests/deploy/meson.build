@@ -6,7 +6,8 @@ tally = executable('tally', files('tally.cc'), override_options: unoptimised,
 test('deploy', find_program('/usr/bin/python3', 'python3'),
   args: [files('../run_unittest.py'), meson.current_source_dir()],
   env: {'HALO_BUILT_PROGRAMS': ':'.join([halo_server.full_path(), halo.full_path()]),
-        'HALO_BUILT_TALLY': tally.full_path()},
-  depends: [halo_server, halo, tally], protocol: 'gtest', suite: 'deploy',
+        'HALO_BUILT_TALLY': tally.full_path(),
+        'HALO_NPM_PACKAGES': meson.project_build_root() / 'tests/outside'},
+  depends: [halo_server, halo, tally, outside_files], protocol: 'gtest', suite: 'deploy',
   is_parallel: false, timeout: 7200)
 add_test_setup('default', exclude_suites: 'deploy', is_default: true)
