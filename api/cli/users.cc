@@ -2,6 +2,7 @@
 
 #include "api/cli/nouns.h"
 #include "api/cli/report.h"
+#include "api/cli/terminal.h"
 #include "api/cli/users_erase.h"
 #include "api/common/json_path.h"
 #include "engine/base/status_macros.h"
@@ -27,6 +28,12 @@ absl::Status UsersShow(const UserIdFlags& flags, Format format, std::ostream& ou
 absl::Status UsersRevokeSessions(const UserIdFlags& flags, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(const std::string id, PathSegment(flags.id));
   RETURN_IF_ERROR(CallServer(flags.server, "users/" + id + "/revoke-sessions", "{}").status());
+  // A session can outlive the record of its login, so the question comes after the revocation.
+  const JsonValue user = CallServer(flags.server, "users/" + id).value_or(nullptr);
+  if (ValueAt(user, "sessions.known") == false) {
+    return absl::NotFoundError("Halo knows no user " + Printable(flags.id) +
+                               "; check the spelling of the id");
+  }
   return PrintResult(JsonObject{{"user", flags.id}, {"revoked", true}}, format, out,
                      PrintSessionsEnd);
 }

@@ -157,7 +157,7 @@ requests approve $REQUEST
 requests deny $REQUEST --note r
 alice requests create mcp-server wiki --justification r
 devices revoke $DEVICE
-users revoke-sessions bob@example.com
+users revoke-sessions alice@example.com
 alice logout
 """.splitlines()
 

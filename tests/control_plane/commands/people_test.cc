@@ -100,11 +100,20 @@ TEST_P(CommandTest, ADeveloperSeesTheirSetupAndEnrollsALaptop) {
 TEST_P(CommandTest, AnIdReachesTheServerAsItWasTyped) {
   Start();
   const HttpHeaders odd = Session("zoë +/?#%41");
+  // No login has made this session, and it ends all the same.
   EXPECT_EQ(Halo("users revoke-sessions 'zoë +/?#%41'"),
-            "0 all sessions of zoë +/?#%41 have ended\n");
+            "1 error: Halo knows no user zoë +/?#%41; check the spelling of the id\n");
   EXPECT_EQ(a().Get("/api/v1/me", odd).status, 401);
   EXPECT_THAT(Halo("users show 'zoë +/?#%41'"), Prints({"sessions ended by alice@example.com",
                                                         "no devices", "no active revocations"}));
+}
+
+TEST_P(CommandTest, OnlyTheSessionsOfAKnownUserAreSaidToHaveEnded) {
+  Start();
+  Enroll();
+  EXPECT_THAT(Halo("users revoke-sessions alcie@example.com"), Prints({"1 error: ", "no user"}));
+  EXPECT_EQ(Halo("users revoke-sessions Alice@example.com"),
+            "0 all sessions of Alice@example.com have ended\n");
 }
 
 TEST_P(CommandTest, TheConsoleLinkLogsInAndLogoutEndsThatSession) {
