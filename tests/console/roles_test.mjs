@@ -13,6 +13,7 @@ const BUTTONS = {
   audit: ['Copy head', 'Copy signed head', 'Export CSV…'],
   admin: [
     'Propose a change…',
+    'Freeze changes…',
     'Revoke…',
     'End sessions…',
     'Revoke credentials…',

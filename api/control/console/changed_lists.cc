@@ -1,6 +1,7 @@
 #include "api/control/console/changed_lists.h"
 
 #include "api/control/fleet/view.h"
+#include "api/control/governance/advance.h"
 #include "api/control/governance/freeze.h"
 #include "api/dispatch/visibility.h"
 #include "api/identity/user_id.h"
@@ -96,6 +97,8 @@ ListVersions VersionsFor(const Caller& caller, const ListSources& sources) {
   add("audit", Access::kAudit, sources.audit);
   add("experiments", Access::kRead, DocumentsVersion(evidence::kVerdictKind, *sources.view));
   add("rollouts", Access::kRead, DocumentsVersion(rollouts::kStateKind, *sources.view));
+  add("rollouts", Access::kRead,
+      DocumentsVersion(governance::kRolloutApprovalsKind, *sources.view));
   add("freeze", Access::kRead, DocumentsVersion(governance::kFreezeKind, *sources.view));
   add("service-tokens", Access::kAdmin,
       DocumentsVersion(schemas::kServiceTokenKind, *sources.view));

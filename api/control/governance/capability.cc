@@ -3,6 +3,7 @@
 #include "api/common/json_fields.h"
 #include "api/control/governance/advance.h"
 #include "api/control/shared/documents.h"
+#include "api/control/shared/versions.h"
 #include "api/identity/user_id.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -48,7 +49,12 @@ absl::StatusOr<StepDecision> DecideIncidentFreeze(const Call& call, bool is_froz
                                                   const engine::DecideContext& context,
                                                   const engine::InTerm& term) {
   RETURN_IF_ERROR(engine::ImageIn<projections::Documents>(context.view).status());
-  const bool changes = IncidentIn(context).has_value() != is_frozen;
+  const Incident incident = IncidentIn(context);
+  if (incident && NamesOtherVersion(*call.request, incident->since)) {
+    return StepDecision{ControlError(
+        412, "a newer freeze is in force, by " + incident->by + ": " + incident->reason)};
+  }
+  const bool changes = incident.has_value() != is_frozen;
   StepDecision decision{
       JsonResponse(200, CanonicalJson(JsonObject{{"frozen", is_frozen}, {"changed", changes}}))};
   if (changes) {
@@ -133,6 +139,9 @@ absl::StatusOr<StepDecision> DecideRolloutApproval(const Call& call,
   if (const std::string why = ballot.RefuseTicket(offered.ticket);
       !offered.ticket.empty() && !why.empty()) {
     return StepDecision{ControlError(422, why)};
+  }
+  if (NamesOtherVersion(*call.request, ballot.key)) {
+    return StepDecision{ControlError(412, "the next step was edited, or the rollout has moved")};
   }
   if (!GUARD("quorum.seen-key", offered.key.empty() || offered.key == ballot.key)) {
     return StepDecision{ControlError(409, "the rollout has changed; its key is now " + ballot.key)};

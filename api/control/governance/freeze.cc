@@ -52,6 +52,9 @@ JsonObject ActiveFreeze::ToJson() const {
   if (!by.empty()) {
     json["by"] = by;
   }
+  if (!since.empty()) {
+    json["since"] = since;
+  }
   if (until) {
     json["until"] = engine::FormatTimestamp(*until);
   }
@@ -71,6 +74,7 @@ Incident IncidentIn(const engine::View& view) {
   const JsonValue body = ParseStoredJson(document->body);
   incident.reason = TextOr(body, "reason", incident.reason);
   incident.by = TextAt(body, "by");
+  incident.since = TextAt(body, "at");
   return incident;
 }
 

@@ -19,6 +19,7 @@ struct ActiveFreeze {
   std::string reason;
   std::string by = {};  // Only the incident freeze has it.
   std::optional<engine::Timestamp> until = {};
+  std::string since = {};  // The time at which the incident freeze was set tells it from others.
 };
 using Incident = std::optional<ActiveFreeze>;
 

@@ -14,6 +14,11 @@ paths:
     post:
       operationId: setFreeze
       summary: Set or lift the incident freeze
+      parameters:
+        - name: If-Match
+          in: header
+          description: The `since` of the freeze to lift, in double quotes. Another freeze gives 412.
+          schema: {type: string}
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/FreezeRequest'}}}
@@ -24,6 +29,7 @@ paths:
         '400': {$ref: '#/components/responses/Error'}
         '401': {$ref: '#/components/responses/Error'}
         '403': {$ref: '#/components/responses/Error'}
+        '412': {$ref: '#/components/responses/Error'}
         '422': {$ref: '#/components/responses/Error'}
         '500': {$ref: '#/components/responses/Error'}
         '503': {$ref: '#/components/responses/Error'}
@@ -50,6 +56,10 @@ paths:
       summary: Approve a rollout's next step
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}}
+        - name: If-Match
+          in: header
+          description: The `key` of the step, in double quotes. Another key gives 412.
+          schema: {type: string}
       requestBody:
         required: false
         content: {application/json: {schema: {$ref: '#/components/schemas/NewRolloutApproval'}}}
@@ -62,6 +72,7 @@ paths:
         '403': {$ref: '#/components/responses/Error'}
         '404': {$ref: '#/components/responses/Error'}
         '409': {$ref: '#/components/responses/Error'}
+        '412': {$ref: '#/components/responses/Error'}
         '422': {$ref: '#/components/responses/Error'}
         '500': {$ref: '#/components/responses/Error'}
         '503': {$ref: '#/components/responses/Error'}
@@ -95,6 +106,7 @@ components:
             reason: {type: string}
             incident: {type: boolean}
             by: {type: string}
+            since: {$ref: '#/components/schemas/Time'}
         rings: {type: object, additionalProperties: {$ref: '#/components/schemas/FreezeStatus'}}
     FreezeStatus:
       type: object
@@ -114,6 +126,7 @@ components:
         until: {$ref: '#/components/schemas/Time'}
         incident: {type: boolean}
         by: {type: string}
+        since: {$ref: '#/components/schemas/Time'}
     FreezeSummary:
       type: object
       description: The incident freeze, or a window's current or next occurrence.

@@ -5,6 +5,7 @@ import { h } from '../lib/dom.js';
 import { count, percent, sentence, share } from '../lib/format.js';
 import { effectsPart } from '../shared/effects.js';
 import { appliedBy, killOf } from '../shared/experiments.js';
+import { freezeButton, loadFreezes } from '../shared/freezes.js';
 import { killReason } from '../shared/kills.js';
 import { convergence } from '../shared/releases.js';
 import { liveGates, rolloutHistory } from '../shared/rollout_state.js';
@@ -24,8 +25,9 @@ import {
   under,
 } from '../ui/parts.js';
 import { table } from '../ui/table.js';
+import { approvalsPart, approveButton, loadApprovals } from './rollout_approval.js';
 
-export const lists = ['killswitch', 'releases', 'fleet', 'rollouts', 'effects'];
+export const lists = ['killswitch', 'releases', 'fleet', 'rollouts', 'effects', 'freeze'];
 
 /** @param {Rollout} rollout @param {Api['KillList']} kills */
 function notice({ timeline, state, stateError }, kills) {
@@ -83,22 +85,27 @@ function gates({ bake, minSamples, gates: { guardrails = [], scorecard, approval
 
 /** @param {Route} route */
 export async function load({ id: name }) {
-  const [view, kills, releases, { effects }] = await Promise.all([
+  const [view, kills, releases, { effects }, freezes] = await Promise.all([
     get('rollouts/{name}', { name }),
     get('killswitch'),
     get('releases'),
     get('effects'),
+    loadFreezes(),
   ]);
+  const review = await loadApprovals(view);
   const { rollout, timeline } = view;
   const rings = new Set(timeline.steps.flatMap((step) => step.ring.split(',')));
   return () => [
     head(
       under('rollouts', 'Rollouts', name),
       status(rolloutState(view), `${progress(view)}. ${sentence(timeline.change)}`),
+      approveButton(view, review),
+      freezeButton(freezes),
     ),
     notice(view, kills),
     steps(view),
     liveGates(view),
+    approvalsPart(review),
     part(
       'All steps',
       null,

@@ -1,19 +1,25 @@
 // The list of rollouts.
 
 import { get } from '../lib/api.js';
+import { freezeButton, loadFreezes } from '../shared/freezes.js';
 import { rolloutPart } from '../shared/rollouts.js';
 import { pageThrough, paged } from '../ui/paging.js';
 import { empty, head } from '../ui/parts.js';
 
-export const lists = ['rollouts', 'killswitch'];
+export const lists = ['rollouts', 'killswitch', 'freeze'];
 
 export async function load() {
-  const [all, kills] = await Promise.all([get('rollouts'), get('killswitch')]);
+  const [all, kills, freezes] = await Promise.all([
+    get('rollouts'),
+    get('killswitch'),
+    loadFreezes(),
+  ]);
   const list = await pageThrough('rollouts', all, (row) => row.rollout.name);
   return () => [
     head(
       'Rollouts',
       'A rollout spreads a change in steps. Each step starts with a merged pull request.',
+      freezeButton(freezes),
     ),
     list.rows.length
       ? paged(

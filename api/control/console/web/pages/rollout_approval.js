@@ -1,0 +1,76 @@
+// The approvals of a rollout's next step, and the dialog that adds one.
+
+import { get, post } from '../lib/api.js';
+import { h } from '../lib/dom.js';
+import { sentence } from '../lib/format.js';
+import { may } from '../lib/state.js';
+import { action } from '../ui/buttons.js';
+import { ask } from '../ui/dialog.js';
+import { empty, field, note, part, time, timeline } from '../ui/parts.js';
+import { toast } from '../ui/toast.js';
+
+/**
+ * Returns nothing if the next step needs no approval, or if the server cannot tell.
+ * @param {Rollout} view
+ */
+export async function loadApprovals({ rollout, timeline: plan }) {
+  if (['completed', 'aborted'].includes(plan.status)) return undefined;
+  const live = plan.steps.find((step) => step.live);
+  const review = await get('rollouts/{name}/approvals', { name: rollout.name }).catch(() => null);
+  const isNeeded = review?.quorum || (live && rollout.steps[live.index].gates.approval);
+  return review && isNeeded ? review : undefined;
+}
+
+/** @param {Rollout} view @param {Api['RolloutApprovals']} review */
+function askApproval({ timeline: plan }, { rollout, step, key, target, quorum, freeze }) {
+  const next = plan.steps[plan.steps.findIndex(({ name }) => name === step) + 1];
+  const pattern = quorum?.rules.find((rule) => rule.ticket)?.ticket;
+  ask({
+    title: next ? `Approve step ${next.name} of ${rollout}?` : `Approve the end of ${rollout}?`,
+    effects: [
+      ['warn', sentence(next ? `${plan.change}: ${next.exposure}` : plan.change)],
+      ['warn', `It reaches these rings: ${target.rings?.join(', ')}.`],
+      quorum && ['busy', sentence(quorum.summary)],
+      freeze.frozen && ['busy', 'The step waits until the freeze has ended.'],
+      ['ok', 'Nothing changes until someone merges the pull request of the step.'],
+    ],
+    fields: () =>
+      pattern &&
+      field(
+        'Ticket',
+        h('input', { name: 'ticket', maxlength: 64, autocomplete: 'off' }),
+        'One of the approvers must give it',
+      ),
+    cancel: 'Cancel',
+    confirm: 'Approve the step',
+    async run({ ticket }) {
+      const seen = `"${key}"`;
+      const now = await post('rollouts/{name}/approve', { name: rollout, seen }, { key, ticket });
+      toast(
+        `Your approval is recorded.${now.quorum?.met === false ? ' The step needs more.' : ''}`,
+      );
+    },
+  });
+}
+
+/** @param {Rollout} view @param {Api['RolloutApprovals'] | undefined} review */
+export const approveButton = (view, review) =>
+  review &&
+  may('approve') &&
+  action('Approve the step…', () => askApproval(view, review), { of: review.rollout });
+
+/** @param {Api['RolloutApprovals'] | undefined} review */
+export const approvalsPart = (review) =>
+  review &&
+  part(
+    'Approvals of the next step',
+    null,
+    review.quorum && h('p', sentence(review.quorum.summary)),
+    timeline(
+      review.approvals.map(({ by, at, ticket }) => [
+        'ok',
+        [h('bdi', by), note(time(at), ticket && `, ticket ${ticket}`)],
+      ]),
+      empty('Nobody has approved it yet.'),
+    ),
+  );
