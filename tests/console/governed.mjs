@@ -18,10 +18,7 @@ class Governed extends Server {
 
   /** Replaces a text in a file of the served policy, and waits until the server has read it. */
   async edit(file, before, after) {
-    const served = async () =>
-      JSON.stringify(
-        await Promise.all(['policy', 'rollouts', 'toggles'].map((one) => this.call(one))),
-      );
+    const served = async () => /^halo_server_policy_info.*/m.exec(await this.call('/metrics'))[0];
     const [old, path] = [await served(), `${this.folder}/policy/${file}`];
     writeFileSync(`${this.folder}/edited`, readFileSync(path, 'utf8').replace(before, after));
     renameSync(`${this.folder}/edited`, path);

@@ -25,7 +25,7 @@ import {
   under,
 } from '../ui/parts.js';
 import { table } from '../ui/table.js';
-import { approvalsPart, approveButton, loadApprovals } from './rollout_approval.js';
+import { approvalsPart, approveButton, loadApprovals, needsApproval } from './rollout_approval.js';
 
 export const lists = ['killswitch', 'releases', 'fleet', 'rollouts', 'effects', 'freeze'];
 
@@ -85,6 +85,7 @@ function gates({ bake, minSamples, gates: { guardrails = [], scorecard, approval
 
 /** @param {Route} route */
 export async function load({ id: name }) {
+  const approvals = await loadApprovals(name);
   const [view, kills, releases, { effects }, freezes] = await Promise.all([
     get('rollouts/{name}', { name }),
     get('killswitch'),
@@ -92,7 +93,7 @@ export async function load({ id: name }) {
     get('effects'),
     loadFreezes(),
   ]);
-  const review = await loadApprovals(view);
+  const review = needsApproval(view, approvals) ? approvals : undefined;
   const { rollout, timeline } = view;
   const rings = new Set(timeline.steps.flatMap((step) => step.ring.split(',')));
   return () => [

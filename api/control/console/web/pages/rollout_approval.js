@@ -10,15 +10,20 @@ import { empty, field, note, part, time, timeline } from '../ui/parts.js';
 import { toast } from '../ui/toast.js';
 
 /**
- * Returns nothing if the next step needs no approval, or if the server cannot tell.
- * @param {Rollout} view
+ * Read this before the rollout, so that its key is never newer than the step that the page shows.
+ * A rollout with an error has no answer.
+ * @param {string} name
  */
-export async function loadApprovals({ rollout, timeline: plan }) {
-  if (['completed', 'aborted'].includes(plan.status)) return undefined;
+export const loadApprovals = (name) =>
+  get('rollouts/{name}/approvals', { name }).catch(() => undefined);
+
+/** @param {Rollout} view @param {Api['RolloutApprovals'] | undefined} review */
+export function needsApproval({ rollout, timeline: plan }, review) {
   const live = plan.steps.find((step) => step.live);
-  const review = await get('rollouts/{name}/approvals', { name: rollout.name }).catch(() => null);
-  const isNeeded = review?.quorum || (live && rollout.steps[live.index].gates.approval);
-  return review && isNeeded ? review : undefined;
+  return (
+    !['completed', 'aborted'].includes(plan.status) &&
+    Boolean(review?.quorum ?? (live && rollout.steps[live.index].gates.approval))
+  );
 }
 
 /** @param {Rollout} view @param {Api['RolloutApprovals']} review */
