@@ -61,6 +61,7 @@ export async function AStepGetsItsQuorumOnlyForWhatWasShown() {
 
   const admin = await open(server, 'admin', ROLLOUT);
   await tab.sees('90%');
+  await tab.settle();
   await tab.press('Approve the step…');
   await tab.answer({}, 'Approve the step');
   await tab.sees('The step needs more.', '.toast');

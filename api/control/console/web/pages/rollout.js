@@ -83,6 +83,20 @@ function gates({ bake, minSamples, gates: { guardrails = [], scorecard, approval
     : soft('No gates');
 }
 
+/** @param {Rollout} view */
+const planPart = ({ rollout, timeline }) =>
+  part(
+    'Plan',
+    null,
+    facts({
+      Experiment: timeline.experiment && named('experiments', timeline.experiment),
+      'Applied by': appliedBy(timeline.axis),
+      Release: digest(rollout.change.release),
+      Baseline: digest(rollout.baseline.release),
+      'Takes at least': timeline.minDuration,
+    }),
+  );
+
 /** @param {Route} route */
 export async function load({ id: name }) {
   const approvals = await loadApprovals(name);
@@ -140,17 +154,7 @@ export async function load({ id: name }) {
           ],
         ),
       ),
-      part(
-        'Plan',
-        null,
-        facts({
-          Experiment: timeline.experiment && named('experiments', timeline.experiment),
-          'Applied by': appliedBy(timeline.axis),
-          Release: digest(rollout.change.release),
-          Baseline: digest(rollout.baseline.release),
-          'Takes at least': timeline.minDuration,
-        }),
-      ),
+      planPart(view),
     ),
     effectsPart(effects, 'rollout', name),
     rolloutHistory(view),

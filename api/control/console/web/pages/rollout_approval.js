@@ -70,12 +70,15 @@ export const approvalsPart = (review) =>
   part(
     'Approvals of the next step',
     null,
-    review.quorum && h('p', sentence(review.quorum.summary)),
-    timeline(
-      review.approvals.map(({ by, at, ticket }) => [
-        'ok',
-        [h('bdi', by), note(time(at), ticket && `, ticket ${ticket}`)],
-      ]),
-      empty('Nobody has approved it yet.'),
+    h(
+      'div.stack',
+      review.quorum && h('p', sentence(review.quorum.summary)),
+      timeline(
+        review.approvals.map(({ by, at, ticket }) => [
+          'ok',
+          [h('bdi', by), note(time(at), ticket && `, ticket ${ticket}`)],
+        ]),
+        empty('Nobody has approved it yet.'),
+      ),
     ),
   );
