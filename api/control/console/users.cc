@@ -21,7 +21,7 @@ constexpr std::int64_t kSessionMicros = std::chrono::microseconds(kSessionLifeti
 
 // The audit's index knows exact spellings only. The empty one stands for anybody's newest logins.
 absl::Status WriteLoginsAfter(const ConsoleCall& call, const std::string& user,
-                              engine::Timestamp after, JsonWriter& json) {
+                              engine::Timestamp after, bool is_known, JsonWriter& json) {
   policy::NameSet spellings{"", user, std::string(call.request.PathParameter("id"))};
   for (const schemas::Device* device : call.fleet.devices->OfUser(user)) {
     spellings.insert(device->user()->str());
@@ -40,7 +40,9 @@ absl::Status WriteLoginsAfter(const ConsoleCall& call, const std::string& user,
     damage = damage.empty() ? page.verify_error : damage;
     for (const engine::Payload& payload : page.entries) {
       ASSIGN_OR_RETURN(const engine::AuditEntry entry, engine::DecodeAuditEntry(payload.view()));
-      if (entry.time > after && CanonicalUser(entry.what.actor) == user) {
+      const bool is_own = CanonicalUser(entry.what.actor) == user;
+      is_known = is_known || is_own;
+      if (entry.time > after && is_own) {
         logins.emplace(entry.seq, entry);
       }
     }
@@ -55,7 +57,19 @@ absl::Status WriteLoginsAfter(const ConsoleCall& call, const std::string& user,
     json.Key("ip").String(login.what.ip).EndObject();
   }
   WriteIfSet("error", damage, json.EndArray());
+  if (is_known || damage.empty()) {
+    json.Key("known").Bool(is_known);
+  }
   return absl::OkStatus();
+}
+
+// A stream that is damaged may have the user.
+bool MayHaveRecordsOf(const ConsoleCall& call, const std::string& user) {
+  const auto directory = engine::ImageIn<projections::Directory>(call.view);
+  const auto requests = engine::ImageIn<projections::Requests>(call.view);
+  return !directory.ok() || !requests.ok() || !call.fleet.devices->OfUser(user).empty() ||
+         (*directory)->FindUser(user, projections::DirectoryField::kCanonicalName) != nullptr ||
+         !(*requests)->NewestFirst(user).empty();
 }
 
 absl::Status WriteUserSessions(const ConsoleCall& call, const std::string& user, JsonWriter& json) {
@@ -67,7 +81,7 @@ absl::Status WriteUserSessions(const ConsoleCall& call, const std::string& user,
     json.Key("revokedAt").String(engine::FormatTimestamp({last->table().at()}));
     json.Key("revokedBy").String(schemas::Text(last->table().by()));
   }
-  RETURN_IF_ERROR(WriteLoginsAfter(call, user, after, json));
+  RETURN_IF_ERROR(WriteLoginsAfter(call, user, after, MayHaveRecordsOf(call, user), json));
   json.EndObject();
   return absl::OkStatus();
 }

@@ -5,6 +5,7 @@
 
 #include "api/control/audit_page.h"
 #include "api/control/policy/handlers.h"
+#include "api/control/shared/versions.h"
 #include "api/dispatch/store_response.h"
 #include "api/policy/group_order.h"
 #include "api/policy/views.h"
@@ -225,6 +226,7 @@ Response ShowToggle(Store& store, const PolicyCall& call) {
   Response response;
   JsonWriter json(response.body);
   WriteToggle(*toggle, kill, json.BeginObject().Key("toggle"));
+  json.Key("version").String(VersionOfToggle(*toggle));
   const absl::Status history =
       WriteHistory(store, toggle->name, {"toggle.kill", "toggle.unkill", "toggle.propose"},
                    call.request.deadline(), json.Key("history"));

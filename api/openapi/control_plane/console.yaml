@@ -512,6 +512,9 @@ components:
       properties:
         revokedAt: {$ref: '#/components/schemas/Time'}
         revokedBy: {type: string}
+        known:
+          type: boolean
+          description: Halo has a login, a device, a request or a directory entry with this id.
         logins: {type: array, items: {$ref: '#/components/schemas/UserLogin'}}
         error: {type: string}
     UserLogin:

@@ -599,6 +599,7 @@ components:
       required: [toggle, history]
       properties:
         toggle: {$ref: '#/components/schemas/Toggle'}
+        version: {type: string, description: A proposal can name it in If-Match.}
         history: {type: array, items: {$ref: '#/components/schemas/AuditEntry'}}
         preview: {$ref: '#/components/schemas/TogglePreview'}
     Toggle:

@@ -1,7 +1,7 @@
 // One user: devices, spend, groups, sessions and requests, as far as the viewer may read them.
 
 import { href } from '../lib/address.js';
-import { get, post } from '../lib/api.js';
+import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { age, number } from '../lib/format.js';
 import { may, state } from '../lib/state.js';
@@ -9,8 +9,8 @@ import { limitText, spend, standing } from '../shared/budgets.js';
 import { deviceRows, goodStanding, reasonText, revokeButton } from '../shared/devices.js';
 import { requestTimeline } from '../shared/requests.js';
 import { askRevocation, revocationRows } from '../shared/revocations.js';
+import { askEnd } from '../shared/sessions.js';
 import { action } from '../ui/buttons.js';
-import { ask } from '../ui/dialog.js';
 import { pageThrough, paged } from '../ui/paging.js';
 import {
   columns,
@@ -28,7 +28,6 @@ import {
   under,
 } from '../ui/parts.js';
 import { table } from '../ui/table.js';
-import { toast } from '../ui/toast.js';
 
 export const lists = [
   'devices',
@@ -39,20 +38,6 @@ export const lists = [
   'audit',
   'directory',
 ];
-
-/** @param {string} id */
-const askEnd = (id) =>
-  ask({
-    title: `End all sessions of ${id}?`,
-    effects: [
-      ['kill', 'They are logged out everywhere at once.'],
-      ['ok', 'They can log in again, and their devices keep working.'],
-    ],
-    cancel: 'Keep them',
-    confirm: 'End all sessions',
-    danger: true,
-    run: () => post('users/{id}/revoke-sessions', { id }).then(() => toast(`${id} is logged out.`)),
-  });
 
 /** @param {Api['UserSessions']} sessions */
 const sessionPart = ({ logins, revokedAt, revokedBy, error }) =>
