@@ -2,9 +2,11 @@
 
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "api/cli/adapter/run_counts.h"
 #include "api/cli/resources/resource_client.h"
 
 namespace api::cli::adapter {
@@ -25,6 +27,7 @@ struct Settings {
   engine::Duration lease_ttl = {};
   engine::Duration grace_period = {};
   bool ignores_children = false;
+  std::shared_ptr<RunCounts> counts = std::make_shared<RunCounts>();
 };
 
 }  // namespace api::cli::adapter
