@@ -10,9 +10,11 @@ install_subdir('../docs', install_dir: doc_dir)
 # Prometheus loads the rules from here, and Debian compresses or leaves out what is documentation.
 install_subdir('helm/halo/monitoring', install_dir: get_option('datadir') / 'halo')
 
-configure_file(input: 'systemd/halo.service.in', output: 'halo.service',
-  configuration: {'BINDIR': get_option('prefix') / get_option('bindir')},
-  install_dir: 'lib/systemd/system')
+foreach unit : ['halo.service', 'halo-adapter@.service']
+  configure_file(input: 'systemd' / unit + '.in', output: unit,
+    configuration: {'BINDIR': get_option('prefix') / get_option('bindir')},
+    install_dir: 'lib/systemd/system')
+endforeach
 install_data('systemd/sysusers.conf', rename: 'halo.conf', install_dir: 'lib/sysusers.d')
 
 # Manual pages are made from --help, so they list every flag. So are the completions of the servers,

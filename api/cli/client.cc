@@ -8,6 +8,7 @@
 #include <re2/re2.h>
 
 #include "api/cli/terminal.h"
+#include "api/cli/token_file.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/common/typed_token.h"
@@ -31,8 +32,9 @@ std::string NamedServerUrl(const ServerFlags& server) {
   return server.url.empty() ? TrimmedVariable("HALO_SERVER") : server.url;
 }
 
-bool HasCredentialVariable() {
-  return !(TrimmedVariable("HALO_TOKEN") + TrimmedVariable("HALO_SESSION")).empty();
+bool HasGivenCredential(const ServerFlags& server) {
+  return server.token_file != nullptr ||
+         !(TrimmedVariable("HALO_TOKEN") + TrimmedVariable("HALO_SESSION")).empty();
 }
 
 std::string LogInAgain(const Context& context) {
@@ -63,9 +65,14 @@ void AddSecretHeader(const std::string& token, const std::string& session,
   }
 }
 
-// Adds `token`, HALO_SESSION or the stored credential. Returns the context in the last case.
+// Adds the file's token, `token`, HALO_SESSION or the stored credential. Returns the context in the
+// last case.
 absl::StatusOr<const Context*> AddCredential(const ServerFlags& server, const std::string& token,
                                              TransferRequest& request) {
+  if (server.token_file != nullptr) {
+    AddSecretHeader(server.token_file->Read(), "", request);
+    return nullptr;
+  }
   const std::string typed = token.empty() ? TrimmedVariable("HALO_SESSION") : token;
   const std::string secret = OnlyTokenIn(typed).value_or(typed);
   if (Printable(secret) != secret) {
@@ -216,7 +223,9 @@ absl::StatusOr<std::string> BaseUrl(const ServerFlags& server) {
     }
     url = context->server;
   }
-  if (!GUARD("cli.secure-url", IsSecureUrl(url)) || url.find_first_of("?#") != std::string::npos) {
+  const bool is_allowed = server.allows_http && IsHttpUrl(url);
+  if (!GUARD("cli.secure-url", IsSecureUrl(url) || is_allowed) ||
+      url.find_first_of("?#") != std::string::npos) {
     return absl::FailedPreconditionError(
         "--server or HALO_SERVER must be an https URL, or http on loopback, without a user, query "
         "or fragment");
@@ -301,8 +310,13 @@ absl::StatusOr<TransferRequest> AuthorizedRequest(const ServerFlags& server,
   return request;
 }
 
+absl::StatusOr<TransferRequest> AnonymousRequest(const ServerFlags& server,
+                                                 const std::string& path) {
+  return RequestTo(server, path, kCallTime);
+}
+
 std::string AdviceForRefusal(const ServerFlags& server, const TransferAnswer& answer) {
-  return AdviceForStored(HasCredentialVariable() ? nullptr : ContextOf(server).value_or(nullptr),
+  return AdviceForStored(HasGivenCredential(server) ? nullptr : ContextOf(server).value_or(nullptr),
                          answer);
 }
 
@@ -329,7 +343,7 @@ bool HasServer(const ServerFlags& server) {
 
 bool HasCredential(const ServerFlags& server) {
   const Context* context = ContextOf(server).value_or(nullptr);
-  return HasCredentialVariable() || (context != nullptr && context->HasLogin());
+  return HasGivenCredential(server) || (context != nullptr && context->HasLogin());
 }
 
 absl::StatusOr<const Context*> ContextOf(const ServerFlags& server) {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <initializer_list>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,10 +20,15 @@
 
 namespace api::cli {
 
+class TokenFile;
+
 struct ServerFlags {
   std::string url;  // Empty: HALO_SERVER, or else the context's.
   std::string ca_file;
   bool has_url = false;  // The flag is there, perhaps with an empty value.
+  // Only `halo adapter run` sets these two. The file wins over every other credential.
+  std::shared_ptr<TokenFile> token_file = nullptr;
+  bool allows_http = false;  // The URL may be http for any host.
 };
 
 // Sends GET, or POST if there is a body, to `path` under /api/v1/ with the credential in
@@ -66,6 +72,10 @@ absl::StatusOr<JsonValue> CallWithForm(const ServerFlags& server, const std::str
 absl::StatusOr<TransferRequest> AuthorizedRequest(const ServerFlags& server,
                                                   const std::string& path);
 
+// Returns a GET of `path` without a credential, if one may be sent there.
+absl::StatusOr<TransferRequest> AnonymousRequest(const ServerFlags& server,
+                                                 const std::string& path);
+
 // Returns the end of the message for a refusal of an AuthorizedRequest. It tells the user to log in
 // again if the server no longer accepts a stored credential, and is empty otherwise.
 std::string AdviceForRefusal(const ServerFlags& server, const TransferAnswer& answer);
@@ -84,7 +94,7 @@ bool IsRefusalWith(const absl::Status& status, int code);
 // Whether the user has named a server in any way. It is also true if the contexts cannot be read,
 // so that the call which follows says why.
 bool HasServer(const ServerFlags& server);
-// Whether a variable or the server's context has a credential.
+// Whether a file, a variable or the server's context has a credential.
 bool HasCredential(const ServerFlags& server);
 
 // Returns the context of the server that the user means, or null if that has none.

@@ -50,6 +50,10 @@ absl::StatusOr<TransferAnswer> KeptConnection::Call(const char* method,
   curl_easy_setopt(curl, CURLOPT_HTTPGET, 1L);
   const HeaderList headers = PrepareCurl(curl, request);
   curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, method);
+  // A proxy would see the credential, and `http_proxy` may be meant for an adapter's script.
+  if (request.url.starts_with("http://")) {
+    curl_easy_setopt(curl, CURLOPT_NOPROXY, "*");
+  }
   if (request.timeout < std::chrono::milliseconds(1)) {
     curl_easy_setopt(curl, CURLOPT_TIMEOUT_MS, 1L);  // Zero would mean no limit.
   }

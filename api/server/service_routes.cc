@@ -67,15 +67,15 @@ void AddReadinessRoute(Router& router, const char* path, ReadinessCheck check, B
   router.Handle(Method::kGet, path, handle, {.never_refused = true});
 }
 
-Response MetricsResponse(const Metrics& metrics, bool names_tenants) {
-  Response response = TextResponse(200, metrics.Text(names_tenants));
+Response MetricsResponse(std::string text) {
+  Response response = TextResponse(200, std::move(text));
   response.content_type = "text/plain; version=0.0.4; charset=utf-8";
   return response;
 }
 
-Handler MetricsHandler(const Metrics& metrics, bool names_tenants) {
-  return [&metrics, names_tenants](const RequestPtr&, Responder responder) {
-    responder.Answer(MetricsResponse(metrics, names_tenants));
+Handler MetricsHandler(std::function<std::string()> text) {
+  return [text = std::move(text)](const RequestPtr&, Responder responder) {
+    responder.Answer(MetricsResponse(text()));
   };
 }
 
@@ -125,21 +125,24 @@ void AddReadiness(const Readiness::State& state, policy::Source* source, Samples
 }
 
 void AddMetricsRoute(Router& router, const Metrics& metrics) {
-  router.Handle(Method::kGet, "/metrics", MetricsHandler(metrics, /*names_tenants=*/true),
-                {.never_refused = true});
+  AddMetricsRoute(router, [&metrics] { return metrics.Text(/*names_tenants=*/true); });
+}
+
+void AddMetricsRoute(Router& router, std::function<std::string()> text) {
+  router.Handle(Method::kGet, "/metrics", MetricsHandler(std::move(text)), {.never_refused = true});
 }
 
 void AddMainMetricsRoute(Dispatcher& routes, const Admission& admission, const Metrics& metrics) {
   const auto show = [&metrics](const Call& call) {
-    return MetricsResponse(metrics, call.caller.May(Access::kRead));
+    return MetricsResponse(metrics.Text(call.caller.May(Access::kRead)));
   };
-  const Handler for_others =
-      routes.WithOptionalCredential({Method::kGet, "/metrics", Access::kPublic, Immediate{show}},
-                                    MetricsHandler(metrics, /*names_tenants=*/false));
+  const Handler for_others = routes.WithOptionalCredential(
+      {Method::kGet, "/metrics", Access::kPublic, Immediate{show}},
+      MetricsHandler([&metrics] { return metrics.Text(/*names_tenants=*/false); }));
   // An operator's scrape takes no place among the waiting requests, so it can show who fills them.
   const auto handle = [&admission, &metrics, for_others](RequestPtr request, Responder responder) {
     if (admission.IsOperatorToken(BearerToken(request->Header("Authorization").value_or("")))) {
-      return responder.Answer(MetricsResponse(metrics, /*names_tenants=*/true));
+      return responder.Answer(MetricsResponse(metrics.Text(/*names_tenants=*/true)));
     }
     for_others(std::move(request), std::move(responder));
   };

@@ -43,6 +43,8 @@ void AddReadiness(const Readiness::State& state, policy::Source* source, Samples
 
 // GET /metrics, on a listener of its own.
 void AddMetricsRoute(Router& router, const Metrics& metrics);
+// Does the same with a text in Prometheus' format. `text` must not block.
+void AddMetricsRoute(Router& router, std::function<std::string()> text);
 // GET /metrics beside the API. It names tenants only to a caller with the permission `read`.
 void AddMainMetricsRoute(Dispatcher& routes, const Admission& admission, const Metrics& metrics);
 

@@ -123,6 +123,10 @@ class PackageTest(PackageCase):
         self.inside("install", "-Dm644", "-t", "/etc/systemd/system/halo.service.d",
                     "/usr/share/doc/halo/examples/postgres.conf")
         self.assertEqual(self.inside("systemd-analyze", "verify", "halo.service"), "")
+        instance = "halo-adapter@files.service"
+        self.assertEqual(self.inside("systemd-analyze", "verify", instance), "")
+        self.inside("systemd-analyze", "security", "--offline=true", "--threshold=25", instance)
+        self.assertEqual(self.inside("id", "-Gn", "halo-adapter"), "halo-adapter\n")
 
 
 class PackageUpgradeTest(PackageCase):

@@ -12,6 +12,7 @@ METRIC = re.compile(r'"((?:halo|hyperfleet|process)_\w+)"(?:,|\)\s*\.Help\()\s*'
 # A metric belongs to the first of these folders that has its source.
 GROUPS = {
     "engine/store": "A program on the library",
+    "api/cli/adapter": "A runner",
     "api/shadow": "halo-shadow",
     "engine": "The server and the library",
     "api": "The server",

@@ -7,13 +7,16 @@
 #include "api/cli/adapter/program.h"
 #include "api/cli/adapter/reaper.h"
 #include "api/cli/adapter/runner.h"
+#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/common/runner_lease.h"
 #include "api/dispatch/flag.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
+#include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "engine/base/text.h"
 #include "projections/statuses/keys.h"
 
@@ -33,6 +36,8 @@ struct RunFlags {
   std::string resync = "10m";
   std::string lease_ttl = "15s";
   std::string grace_period;
+  std::optional<std::string> token_file;
+  std::string listen;
   bool ignores_children = false;
 };
 
@@ -75,9 +80,22 @@ absl::StatusOr<Settings> SettingsOf(const RunFlags& flags) {
   settings.command = flags.command;
   settings.parallel = flags.parallel;
   settings.ignores_children = flags.ignores_children;
-  ASSIGN_OR_RETURN(settings.server, AuthorizedRequest(flags.server, ""));
-  settings.server.headers.emplace_back(kAdapterHeader, PercentEncode(settings.adapter));
   return settings;
+}
+
+// An open server needs no credential.
+absl::StatusOr<ServerAccess> AccessTo(const ServerFlags& server, const std::string& adapter) {
+  ServerFlags lenient = server;
+  lenient.allows_http = true;
+  if (!BaseUrl(server).ok() && BaseUrl(lenient).ok()) {
+    return absl::FailedPreconditionError(
+        "the token would travel in plain text; use an https URL, or pass --insecure-http if you "
+        "trust the network");
+  }
+  ASSIGN_OR_RETURN(TransferRequest request, HasCredential(server) ? AuthorizedRequest(server, "")
+                                                                  : AnonymousRequest(server, ""));
+  request.headers.emplace_back(kAdapterHeader, PercentEncode(adapter));
+  return ServerAccess{std::move(request), server.token_file};
 }
 
 // A runner that cannot report would repeat its commands for ever.
@@ -114,19 +132,53 @@ absl::Status CheckRequired(resources::ResourceClient& client, const Settings& se
   return absl::OkStatus();
 }
 
-absl::Status RunAdapter(const RunFlags& flags, Format /*format*/, std::ostream& /*out*/) {
-  LeaveOrphansToReaper();
-  ASSIGN_OR_RETURN(Settings settings, SettingsOf(flags));
+// Completes `settings` with the kind. Fails with kUnavailable if another attempt may succeed.
+absl::Status Connect(const ServerFlags& server, const std::string& typed_kind,
+                     resources::ResourceClient& client, Settings& settings) {
+  // With a token that is refused, the checks below would pass unseen.
+  if (server.token_file != nullptr) {
+    const Answer answer =
+        Connection(settings.server).Send("GET", "/api/hyperfleet/v1/resources?size=1");
+    if (answer.is_temporary) {
+      return absl::UnavailableError(Printable(answer.error));
+    }
+  }
   resources::ClientFlags client_flags;
-  client_flags.server = flags.server;
-  resources::ResourceClient client;
+  client_flags.server = server;
   RETURN_IF_ERROR(client.Open(client_flags));
-  ASSIGN_OR_RETURN(const resources::Kind* kind, client.FindKind(flags.kind));
+  ASSIGN_OR_RETURN(const resources::Kind* kind, client.FindKind(typed_kind));
   settings.kind = *kind;
   settings.lease = RunnerLeaseName(settings.adapter, kind->plural);
   RETURN_IF_ERROR(CheckMayReport(client, settings));
-  RETURN_IF_ERROR(CheckRequired(client, settings));
-  RunUntilStopped(settings, client);
+  return CheckRequired(client, settings);
+}
+
+absl::Status RunAdapter(const RunFlags& flags, Format /*format*/, std::ostream& /*out*/) {
+  LeaveOrphansToReaper();
+  ASSIGN_OR_RETURN(Settings settings, SettingsOf(flags));
+  ServerFlags server = flags.server;
+  if (flags.token_file) {
+    ASSIGN_OR_RETURN(server.token_file, TokenFile::Open(*flags.token_file));
+  }
+  ASSIGN_OR_RETURN(settings.server, AccessTo(server, settings.adapter));
+  Monitor monitor(settings.counts);
+  if (!flags.listen.empty()) {
+    RETURN_IF_ERROR(monitor.Listen(flags.listen));
+  }
+  for (engine::Duration pause = resources::kFirstPause;;) {
+    resources::ResourceClient client;
+    absl::Status connected = Connect(server, flags.kind, client, settings);
+    if (connected.ok()) {
+      RunUntilStopped(settings, client, monitor);
+    }
+    // Without probes, only the exit tells that the runner has not started.
+    if (flags.listen.empty() || !absl::IsUnavailable(connected)) {
+      return connected;
+    }
+    engine::Log(engine::Severity::kWarning, "waiting for the server",
+                {{"why", engine::MessageOf(connected)}});
+    resources::BackOff(pause, engine::Deadline::Infinite());
+  }
 }
 
 }  // namespace
@@ -148,6 +200,11 @@ void AddCommands(Command& halo) {
           "how long a command has between SIGTERM and SIGKILL (a sixth of --lease-ttl)");
   run.Add("--ignore-children", &flags.ignores_children,
           "run an owner's `delete` although its children are still there");
+  run.Add("--token-file", &flags.token_file,
+          "a file with the token, which you can replace while the runner works");
+  run.Add("--insecure-http", &flags.server.allows_http,
+          "allow an http URL of another machine, and so send the token in plain text");
+  run.Add("--listen", &flags.listen, "HOST:PORT for /healthz, /readyz and /metrics");
   run.Add(kCommandWords, &flags.command, "the program and its arguments, after --",
           {.required = true});
 }

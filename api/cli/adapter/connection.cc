@@ -11,7 +11,7 @@ namespace api::cli::adapter {
 
 Answer Connection::Send(const char* method, const std::string& path, const JsonValue& body,
                         engine::Deadline deadline, const std::string& fence) {
-  TransferRequest request = server_;
+  TransferRequest request = server_.request;
   request.url += path;
   request.timeout = std::min(request.timeout, deadline.Remaining());
   // The callers back off by themselves, and one replica's `Retry-After` must not cost the lease.
@@ -24,7 +24,8 @@ Answer Connection::Send(const char* method, const std::string& path, const JsonV
   if (!GUARD("adapter.fence", fence.empty())) {
     request.headers.emplace_back("X-Halo-Fence", fence);
   }
-  const absl::StatusOr<TransferAnswer> got = kept_.Call(method, request);
+  const absl::StatusOr<TransferAnswer> got =
+      CallWithTokenFile(server_.token_file.get(), kept_, method, std::move(request));
   if (!got.ok()) {
     return {.error = "no answer: " + engine::MessageOf(got.status()), .is_temporary = true};
   }
@@ -34,9 +35,10 @@ Answer Connection::Send(const char* method, const std::string& path, const JsonV
   answer.error =
       absl::StrFormat("the server answered %d: %s", got->status,
                       TextOr(answer.body, "detail", TextOr(answer.body, "error", "no details")));
-  // A 401 with `Retry-After` means that the store is away.
+  // A 401 with `Retry-After` means that the store is away. A file may yet get a better token.
+  const bool may_get_in = got->wait > engine::Duration() || server_.token_file != nullptr;
   answer.is_temporary = got->status >= 500 || got->status == 408 || got->status == 429 ||
-                        (got->status == 401 && got->wait > engine::Duration());
+                        (got->status == 401 && may_get_in);
   answer.is_fenced = kept_.Header("X-Halo-Fenced") == "true";
   answer.lost_write = kept_.Header(kLostWriteHeader);
   answer.has_children = kept_.Header(kHasChildrenHeader) == "true";

@@ -3,11 +3,17 @@
 
 #pragma once
 
+#include "api/cli/token_file.h"
 #include "api/common/json.h"
 #include "api/http_client/kept_connection.h"
 #include "engine/base/deadline.h"
 
 namespace api::cli::adapter {
+
+struct ServerAccess {
+  TransferRequest request;  // It has the credential, and its URL is the server's root.
+  std::shared_ptr<TokenFile> token_file = nullptr;  // If it is set, it has the current token.
+};
 
 struct Answer {
   bool ok() const { return status / 100 == 2; }
@@ -23,7 +29,7 @@ struct Answer {
 
 class Connection {
  public:
-  explicit Connection(TransferRequest server) : server_(std::move(server)) {}
+  explicit Connection(ServerAccess server) : server_(std::move(server)) {}
 
   // `path` starts at the root. A null `body` and an empty `fence` are not sent.
   Answer Send(const char* method, const std::string& path, const JsonValue& body = nullptr,
@@ -31,7 +37,7 @@ class Connection {
               const std::string& fence = "");
 
  private:
-  const TransferRequest server_;
+  const ServerAccess server_;
   KeptConnection kept_;
 };
 

@@ -54,7 +54,8 @@ absl::StatusOr<engine::LeaseAnswer> RemoteLeases::Put(const std::string& name, J
     ++terms_;
   }
   lease.token = terms_;
-  if (lease.held || answer.status == 409) {
+  is_answered_ = lease.held || answer.status == 409;
+  if (is_answered_) {
     if (std::exchange(last_verdict_, answer.status) != answer.status && !lease.held) {
       engine::Log(engine::Severity::kInfo, "standing by", {{"lease", name}, {"why", answer.error}});
     }

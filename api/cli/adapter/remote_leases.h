@@ -5,6 +5,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <functional>
 
 #include "api/cli/adapter/connection.h"
@@ -18,7 +19,7 @@ class RemoteLeases : public engine::Leases {
   // It is called with the reason if asking again cannot help, as with a revoked token.
   using GiveUp = std::function<void(const std::string&)>;
 
-  RemoteLeases(TransferRequest server, GiveUp give_up)
+  RemoteLeases(ServerAccess server, GiveUp give_up)
       : give_up_(std::move(give_up)), connection_(std::move(server)) {}
 
   absl::StatusOr<engine::LeaseAnswer> Acquire(const std::string& name, const std::string& holder,
@@ -30,12 +31,16 @@ class RemoteLeases : public engine::Leases {
 
   // Returns the server's token of the newest term that was won here.
   std::string token();
+  // Whether the server has granted the last request, or said that another holds the lease. Never
+  // blocks.
+  bool is_answered() const { return is_answered_; }
 
  private:
   absl::StatusOr<engine::LeaseAnswer> Put(const std::string& name, JsonObject body,
                                           engine::Duration ttl, engine::Deadline deadline);
 
   const GiveUp give_up_;
+  std::atomic<bool> is_answered_ = false;
   engine::Mutex mutex_;
   Connection connection_ ABSL_GUARDED_BY(mutex_);
   std::string token_ ABSL_GUARDED_BY(mutex_);

@@ -145,6 +145,17 @@ class Runner {
     }
   }
 
+  // A runner that stands by is ready too, or else a rolling update would wait for ever.
+  RunnerState State() const {
+    RunnerState state{.why_not_ready = "", .is_leading = queue_.IsOpen()};
+    if (queue_.IsStopped()) {
+      state.why_not_ready = "the runner is stopping";
+    } else if (!is_watching_ || !leases_.is_answered()) {
+      state.why_not_ready = "the server is away, or refuses the runner";
+    }
+    return state;
+  }
+
   // Ends the commands while the lease is still renewed, releases it and exits.
   [[noreturn]] void Exit() {
     queue_.Stop();
@@ -191,7 +202,8 @@ class Runner {
 
 }  // namespace
 
-void RunUntilStopped(const Settings& settings, resources::ResourceClient& client) {
+void RunUntilStopped(const Settings& settings, resources::ResourceClient& client,
+                     Monitor& monitor) {
   sigset_t stops;
   sigemptyset(&stops);
   sigaddset(&stops, SIGTERM);
@@ -205,6 +217,7 @@ void RunUntilStopped(const Settings& settings, resources::ResourceClient& client
   std::signal(SIGPIPE, SIG_IGN);
   engine::SetLogLevel(engine::Severity::kInfo);
   Runner runner(settings);
+  monitor.Follow([&runner] { return runner.State(); });
   const engine::Thread watcher("watcher", [&] { runner.Watch(client); });
   int number = 0;
   sigwait(&stops, &number);

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "api/cli/adapter/connection.h"
 #include "api/cli/adapter/run_counts.h"
 #include "api/cli/resources/resource_client.h"
 
@@ -15,7 +16,7 @@ struct Settings {
   // A term ends a third of the ttl before another can begin, and a command gets half of that.
   engine::Duration time_after_term() const { return lease_ttl / 6; }
 
-  TransferRequest server;  // It has the credential, and its URL is the server's root.
+  ServerAccess server;
   std::string adapter;
   resources::Kind kind;
   std::string lease;

@@ -44,6 +44,10 @@ halo:
       requests: {cpu: 20m, memory: 16Mi}
       limits: {memory: 128Mi}
 
+  # Runners of adapters by name, such as {dns: {kind: Zone, command: [/dns.sh], ...}}.
+  # defaults/runner.yaml has the keys of one, and docs/operate/runners.md is their manual.
+  runners: {}
+
   # The role that migrations grant a server's rights to.
   grantTo: ""
 

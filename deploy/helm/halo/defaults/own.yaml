@@ -20,6 +20,7 @@ halo:
     resources:
       requests: {cpu: 20m, memory: 16Mi}
       limits: {memory: 128Mi}
+  runners: {}
   grantTo: ""
   cache: {sizeLimit: ""}
   newStore: auto

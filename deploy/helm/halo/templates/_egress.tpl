@@ -102,6 +102,13 @@ and under `helm template` it cannot tell a running installation from a new one.
 the network policies would block the calls of {{ first . }} (port {{ $port }}): add a rule to networkPolicy.egress.server, {{ $otherwise }}
     {{- end }}
   {{- end }}
+  {{- range .runners }}
+    {{- $isService := or .values.usesService (and $h.server.enabled (regexMatch (printf `^https?://%s[.:/]` $h.names.service) (print .values.url "/"))) }}
+    {{- $port := include "halo.egress.port" (list .values.url 443) }}
+    {{- if and (not $isService) $port (not (include "halo.egress.allows" (list .values.egress $port))) }}
+the network policies would block the calls of halo.runners.{{ .key }}.url (port {{ $port }}): add a rule to its egress, {{ $otherwise }}
+    {{- end }}
+  {{- end }}
   {{- if .shadow.enabled }}
     {{- $port := and (include "halo.shadow.policy" . | fromYaml).isSynced (include "halo.egress.gitPort" .) }}
     {{- if not $rules.shadow }}

@@ -43,7 +43,12 @@
   {{- if and $h.proxy.enabled (or (eq $key "shadow") $h.proxy.killSwitch.enabled) -}}
     {{- $clients = concat $clients (include "halo.network.pods" (list $h "proxy") | fromYamlArray) -}}
   {{- end -}}
-  {{- include "halo.network.rule" (list "from" $clients (list (int $part.values.port))) -}}
+  {{- range eq $key "server" | ternary $h.runners dict -}}
+    {{- $clients = concat $clients (include "halo.network.pods" (list $h .component) | fromYamlArray) -}}
+  {{- end -}}
+  {{- with $part.values.port -}}
+    {{- include "halo.network.rule" (list "from" $clients (list (int .))) -}}
+  {{- end -}}
   {{- with $part.metricsPort -}}
     {{- include "halo.network.rule" (list "from" $h.networkPolicy.metricsFrom (list (int .))) -}}
   {{- end -}}
@@ -54,10 +59,24 @@
   {{- $h := first . -}}
   {{- if eq (last .) "server" -}}
     {{- include "halo.network.serverEgress" $h -}}
+  {{- else if hasKey $h.runners (last .) -}}
+    {{- include "halo.network.runnerEgress" (list $h (get $h.runners (last .))) -}}
   {{- else if $h.shadow.database.existingSecret -}}
     {{- include "halo.network.database" $h -}}
   {{- end -}}
   {{- with get $h.networkPolicy.egress (last .) }}
+{{ toYaml . }}
+  {{- end -}}
+{{- end -}}
+
+{{/* (list SETTINGS RUNNER) */}}
+{{- define "halo.network.runnerEgress" -}}
+  {{- $h := first . -}}
+  {{- if $h.server.enabled -}}
+    {{- $servers := include "halo.network.pods" (list $h $h.names.component) | fromYamlArray -}}
+    {{- include "halo.network.rule" (list "to" $servers (list (int $h.server.port))) -}}
+  {{- end -}}
+  {{- with (last .).values.egress }}
 {{ toYaml . }}
   {{- end -}}
 {{- end -}}

@@ -1,4 +1,4 @@
-{{/* What the pods of the server, halo-shadow and the migration share. */}}
+{{/* What the pods of the server, halo-shadow, the runners and the migration share. */}}
 
 {{- define "halo.pod.security" -}}
 securityContext: {{- default dict .podSecurityContext | toYaml | nindent 2 }}
@@ -58,7 +58,7 @@ livenessProbe:
   failureThreshold: 3
 {{- end -}}
 
-{{/* Not empty if this part (`server` or `shadow`) can have several replicas. */}}
+{{/* Not empty if this part (`server`, `shadow` or a runner) can have several replicas. */}}
 {{- define "halo.isReplicated" -}}
   {{- if or .autoscaling.enabled (gt (int .replicas) 1) -}}true{{- end -}}
 {{- end -}}
@@ -129,7 +129,7 @@ spec:
 
 {{/* The running parts by name, each with its `values`, `name`, `service`, `component` and `metricsPort`. */}}
 {{- define "halo.parts" -}}
-  {{- $parts := dict -}}
+  {{- $parts := deepCopy .runners -}}
   {{- if .server.enabled -}}
     {{- $_ := set $parts "server" (dict "values" .server "name" .names.server "service" .names.service
           "component" .names.component "metricsPort" (and .server.metrics.enabled .server.metrics.port)) -}}

@@ -15,6 +15,7 @@ The settings in force, as JSON. Every template starts from them, and the other h
   importsHalos             whether an init container imports the files of Halos' server
   scripts                  the files of scripts/, by name
   file, ignored            config.yaml, and the keys of `config` that it leaves out
+  runners                  the runners of halo.runners, by their component
 */}}
 {{- define "halo.settings" -}}
   {{- $given := toJson .Values | fromJson -}}
@@ -36,6 +37,7 @@ The settings in force, as JSON. Every template starts from them, and the other h
   {{- $_ = set $h "scripts" ((.Files.Glob "scripts/*").AsConfig | fromYaml) -}}
   {{- include "halo.deriveStore" $h -}}
   {{- include "halo.deriveFile" (list $h (.Files.Get "defaults/config-keys.yaml" | fromYaml)) -}}
+  {{- include "halo.deriveRunners" (list $h (.Files.Get "defaults/runner.yaml" | fromYaml)) -}}
   {{- $controller := $h.server.controller -}}
   {{- $_ = set $h "hasPolicy" (not (empty $h.policy.gitSync.repo)) -}}
   {{- $_ = set $h "hasClone" (or $h.server.proposals.enabled (and $controller.enabled $controller.policyRepo.enabled)) -}}

@@ -2,7 +2,7 @@
 {{- $h := include "halo.settings" . | fromJson }}
 {{- $checks := dict "store" $h.server.enabled "control" $h.server.enabled "resources" $h.server.enabled
       "access" (and $h.server.enabled (not $h.config.existingConfigMap))
-      "pooler" $h.halo.pooler.enabled "shadow" $h.shadow.enabled "pods" true
+      "pooler" $h.halo.pooler.enabled "shadow" $h.shadow.enabled "pods" true "runners" true
       "egress" (eq (include "halo.egress.mode" $h) "refuse") }}
 {{- $lines := include "halo.refusals.cluster" (list $h .Capabilities.KubeVersion.Version) }}
 {{- range $name, $applies := $checks }}

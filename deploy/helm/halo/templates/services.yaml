@@ -9,7 +9,9 @@ spec:
   type: {{ default "ClusterIP" $service.type | quote }}
   selector: {{- include "halo.selector" (list $h $part.component) | nindent 4 }}
   ports:
+    {{- if $part.values.port }}
     - {name: http, port: {{ default $part.values.port $service.port | int }}, targetPort: http, protocol: TCP}
+    {{- end }}
     {{- if and (eq $key "server") $h.ports.health }}
     - {name: health, port: {{ int $h.ports.health }}, targetPort: health, protocol: TCP}
     {{- end }}
