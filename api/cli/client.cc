@@ -223,9 +223,9 @@ absl::StatusOr<std::string> BaseUrl(const ServerFlags& server) {
     }
     url = context->server;
   }
-  const bool is_allowed = server.allows_http && IsHttpUrl(url);
-  if (!GUARD("cli.secure-url", IsSecureUrl(url) || is_allowed) ||
-      url.find_first_of("?#") != std::string::npos) {
+  const bool is_allowed =
+      GUARD("cli.secure-url", IsSecureUrl(url)) || (server.allows_http && IsHttpUrl(url));
+  if (!is_allowed || url.find_first_of("?#") != std::string::npos) {
     return absl::FailedPreconditionError(
         "--server or HALO_SERVER must be an https URL, or http on loopback, without a user, query "
         "or fragment");

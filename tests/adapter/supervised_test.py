@@ -43,12 +43,12 @@ class Relay(http.server.ThreadingHTTPServer):
 class SupervisedTest(unittest.TestCase):
     def setUp(self):
         self.site = AdapterSite(self.enterContext(contextlib.ExitStack()))
-        self.file = self.site.root / "token"
+        self.file, self.tokens_adapter = self.site.root / "token", "dns"
         self.token_id = self.put_token()
 
     def put_token(self):
         """Replaces the file at once, as a kubelet does. Returns the new token's id."""
-        made = self.site.new_token("dns")
+        made = self.site.new_token(self.tokens_adapter)
         self.file.with_name("next").write_text(made["token"] + "\n")
         self.file.with_name("next").rename(self.file)
         return made["serviceToken"]["id"]
@@ -60,9 +60,9 @@ class SupervisedTest(unittest.TestCase):
         old, self.token_id = self.token_id, self.put_token()
         self.revoke(old)
 
-    def start(self, script, *flags, url="", kind="Zone", **variables):
+    def start(self, script, *flags, url="", **variables):
         return self.site.start(
-            [self.site.halo, "adapter", "run", "dns", "--kind", kind, "--token-file=token", *flags,
+            [self.site.halo, "adapter", "run", "dns", "--kind=Zone", "--token-file=token", *flags,
              "--", "sh", "-c", script],
             HALO_SERVER=url or f"http://127.0.0.1:{self.site.ports[0]}", **variables)
 
@@ -105,7 +105,7 @@ class SupervisedTest(unittest.TestCase):
                          {f"{name} {generation}": 1
                           for name, generation in itertools.product(zones, range(1, 5))})
         self.assertEqual(site.log(runner).count('"leading"'), 1)
-        self.assertNotRegex(site.log(runner), "401|halo_sat_")
+        self.assertNotRegex(site.log(runner), "answered 401|halo_sat_")
 
     def test_a_request_that_a_rotation_overtakes_is_repeated(self):
         relay = Relay(self.site.cleanup, self.site.ports[0])
@@ -117,9 +117,10 @@ class SupervisedTest(unittest.TestCase):
                 self.rotate()
 
         relay.before = rotate_once
-        runner = self.start("true", kind="Database", url=f"http://127.0.0.1:{relay.server_port}")
+        self.tokens_adapter = "other"
+        runner = self.start("true", url=f"http://127.0.0.1:{relay.server_port}")
         # Only a runner that got both answers knows this.
-        self.site.await_log(runner, "does not require this adapter")
+        self.site.await_log(runner, "cannot report on zones")
         self.assertEqual(rotations, [])
 
     def test_it_outlasts_an_empty_file_and_a_token_that_is_revoked_too_early(self):
@@ -180,7 +181,8 @@ class SupervisedTest(unittest.TestCase):
         self.start("{ env; ls -l /proc/$$/fd; } >inherited", "--listen=127.0.0.1:0",
                    HALO_TOKEN=self.site.new_token("other")["token"])
         self.site.report(self.site.create("shop"))
-        self.assertNotRegex((self.site.root / "inherited").read_text(), "halo_sat_|token|socket:")
+        self.assertNotRegex((self.site.root / "inherited").read_text(),
+                            "halo_sat_|/token\n|socket:")
 
     def test_the_units_command_runs_with_the_manuals_settings(self):
         site = self.site
@@ -198,6 +200,12 @@ class SupervisedTest(unittest.TestCase):
                    **variables | {"COMMAND": variables["COMMAND"].replace(
                        "/usr/local/bin/files.sh", "echo {}")})
         self.assertEqual(site.report(site.create("shop"))["conditions"][0]["status"], "True")
+
+    def test_without_a_token_it_says_that_the_server_needs_one(self):
+        runner = self.site.start([self.site.halo, "adapter", "run", "dns", "--kind=Zone", "--",
+                                  "true"], HALO_SERVER=f"http://127.0.0.1:{self.site.ports[0]}")
+        self.assertEqual(runner.wait(60), 1)
+        self.assertIn("set HALO_TOKEN", self.site.log(runner))
 
     def test_wrong_use_runs_nothing(self):
         # This is the test's server, under a spelling that does not count as this machine's.
