@@ -8,10 +8,10 @@ import subprocess
 import tempfile
 import unittest
 
-from chart_tools import (CHART, HELM_VERSIONS, INSTALLING, OWN_VALUES, Refused, pod_spec, render,
-                         yaml)
+from chart_tools import (CHART, HELM_VERSIONS, INSTALLING, OWN_VALUES, WITH_VOLUME, Refused,
+                         pod_spec, render, yaml)
 
-HYPERFLEET = "compat=hyperfleet"
+HYPERFLEET = f"compat=hyperfleet,{WITH_VOLUME}"
 OPEN = f"{HYPERFLEET},config.server.jwt.enabled=false"
 EXTERNAL = (f"{OPEN},database.postgresql.enabled=false,database.external.enabled=true,"
             "database.external.secretName=db")
@@ -46,6 +46,11 @@ CHOICES = [
     (f"{EXTERNAL},config.existingConfigMap=c", f"set {TLS}", [f"{TLS}=disable"]),
     (f"{OPEN},database.postgresql.enabled=false", f"set {TLS}", [f"{TLS}=require"]),
     (f"{OPEN},halo.mirror.existingSecret=m", f"set {TLS}", [f"{TLS}=disable"]),
+    # Argo CD renders an upgrade in this way, and the running Postgres may have no volume.
+    ("compat=hyperfleet,config.server.jwt.enabled=false,halo.newStore=true",
+     "set database.postgresql.persistence.enabled",
+     [WITH_VOLUME, "database.postgresql.persistence.enabled=false",
+      "server.database.existingSecret=db"]),
     ("shadow.enabled=true", "shadow.pairKey.existingSecret", ["shadow.pairKey.existingSecret=k"]),
     (f"{URL},shadow.enabled=true,shadow.pairKey.existingSecret=k,shadow.persistence.enabled=false,"
      "shadow.database.existingSecret=db,shadow.database.autoMigrate=true", "autoMigrate would",

@@ -8,15 +8,16 @@ import unittest
 import yaml
 
 from builds import ROOT, SCRATCH, run
-from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, PUBLISHED, Refused, choices_for, helm,
-                         helm_program, own_values, pod_spec, published_values, render)
+from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, PUBLISHED, WITH_VOLUME, Refused,
+                         choices_for, helm, helm_program, own_values, pod_spec, published_values,
+                         render)
 
 DATABASE = ("server.database.existingSecret=db,server.persistence.enabled=false,"
             "networkPolicy.enabled=false")
 MEMORY = "server.persistence.enabled=false"
 CONTROLLER = "server.controller.enabled=true,server.controller.clickhouse.url=http://localhost"
 HYPERFLEET = "image.repository=old/api"
-OPEN = "config.server.jwt.enabled=false"
+OPEN = f"config.server.jwt.enabled=false,{WITH_VOLUME}"
 SHADOW = "shadow.enabled=true,shadow.pairKey.existingSecret=pairs"
 # Values in the form of --set, and a part of the message.
 REFUSALS = [
@@ -195,6 +196,7 @@ class ChartTest(unittest.TestCase):
         values = (*PUBLISHED.glob("hyperfleet/values.yaml"),
                   {"image": {"registry": "example.com", "repository": "api", "tag": "1"},
                    "config": {"server": {"jwt": {"enabled": False}}},
+                   "database": {"postgresql": {"persistence": {"enabled": False}}},
                    "nativeSidecars": [{"name": "proxy", "image": "p", "restartPolicy": "Always"}],
                    "sidecars": [{"name": "logs", "image": "l"}]})
         objects = render(*values)

@@ -19,6 +19,8 @@ PUBLISHED = ROOT.parent / "shared/data/charts"
 HELM_VERSIONS = (3, 4)
 # Without a cluster, Helm needs this to render an installation.
 INSTALLING = ("--set=halo.newStore=true",)
+# Without a cluster, the chart's own Postgres needs this choice.
+WITH_VOLUME = "database.postgresql.persistence.enabled=true"
 # PyYAML comes without types, which a plain import would need.
 yaml = importlib.import_module("yaml")
 
@@ -52,6 +54,8 @@ def choices_for(file: pathlib.Path) -> str:
                        else "config.server.jwt.enabled=false")
         if values.get("database", {}).get("external", {}).get("enabled"):
             choices.append("config.database.ssl.mode=require")
+        if "enabled" not in values.get("database", {}).get("postgresql", {}).get("persistence", {}):
+            choices.append(WITH_VOLUME)
     clickhouse = values.get("server", {}).get("controller", {}).get("clickhouse", {})
     if clickhouse.get("existingSecret"):
         url = clickhouse["url"].replace("http:", "https:")

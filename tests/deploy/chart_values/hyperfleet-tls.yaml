@@ -2,7 +2,7 @@
 nameOverride: fleet
 ports: {api: 8443, health: 8444}
 database:
-  postgresql: {password: "0123: \"$(PATH)\" #'"}
+  postgresql: {password: "0123: \"$(PATH)\" #'", persistence: {enabled: true}}
 config:
   adapters: {required: [dns]}
   server:

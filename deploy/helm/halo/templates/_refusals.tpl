@@ -209,6 +209,9 @@ the network policies would block the database: set networkPolicy.databaseEgress.
 nativeSidecars and halo.pooler need Kubernetes 1.29, or 1.28 with the feature gate SidecarContainers, not {{ last . }}
   {{- end }}
   {{- if and $h.usesOwnPostgres (kindIs "invalid" ((($h.given.database).postgresql).persistence).enabled) }}
+    {{- if not (include "halo.seesCluster" $h) }}
+the chart cannot see whether a running Postgres would lose its data by getting a volume: set database.postgresql.persistence.enabled to false if one runs without a volume, as up to release 0.6.0 by default, and else to true
+    {{- end }}
     {{- with lookup "apps/v1" "Deployment" $h.release.namespace $h.names.postgres }}
       {{- if not .spec.template.spec.volumes }}
 the running Postgres has no volume, and would lose its data when it gets one: set database.postgresql.persistence.enabled to false, or take a dump, set it to true, and restore the dump
