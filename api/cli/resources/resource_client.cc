@@ -7,6 +7,7 @@
 
 #include "api/cli/progress.h"
 #include "api/cli/terminal.h"
+#include "api/cli/token_file.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/common/shortened.h"
@@ -304,7 +305,8 @@ absl::StatusOr<Reply> ResourceClient::Attempt(KeptConnection& connection, const 
                                               const KeptConnection::Reader& reader) {
   request.timeout = std::min(request.timeout, deadline_.Remaining());
   was_dry_run_judged_ = false;
-  const absl::StatusOr<TransferAnswer> answer = connection.Call(method, request, reader);
+  const absl::StatusOr<TransferAnswer> answer =
+      CallWithTokenFile(server_.token_file.get(), connection, method, std::move(request), reader);
   if (!answer.ok()) {
     return absl::UnavailableError(
         absl::StrFormat("no answer from %s: %s", base_.url, engine::MessageOf(answer.status())));
