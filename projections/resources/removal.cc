@@ -10,6 +10,7 @@
 #include "engine/base/guard.h"
 #include "projections/resources/conditions.h"
 #include "projections/resources/drafts.h"
+#include "projections/resources/run_labels.h"
 
 namespace projections {
 namespace {
@@ -29,6 +30,15 @@ Refusal RefuseForSize(const ResourceEntry& target) {
           absl::StrFormat("the resources below %s '%s' are too many to delete in one transaction: "
                           "delete some of them first",
                           target.kind(), target.name()),
+          {}};
+}
+
+Refusal RefuseForPause(const ResourceEntry& paused, const TenantScope& tenant) {
+  const std::string who = tenant.Sees(paused)
+                              ? absl::StrFormat("%s '%s'", paused.kind(), paused.name())
+                              : absl::StrFormat("a %s below it", paused.kind());
+  return {RefusalReason::kObstacle,
+          who + " is paused, so it cannot be deleted; run `halo resume` for it first",
           {}};
 }
 
@@ -111,6 +121,11 @@ std::vector<RemovalPlan::Change> RemovalPlan::TakeChanges() {
 }
 
 std::optional<bool> RemovalPlan::PlanDelete(const ResourceEntry& entry, RemovalCause cause) {
+  // A runner would not tear it down, and nobody can resume a resource that is finalizing.
+  if (!entry.is_deleting() && LabelOf(entry, kPausedLabel) == "true") {
+    refusal_ = RefuseForPause(entry, tenant_);
+    return std::nullopt;
+  }
   const std::optional<bool> child_remains = PlanChildren(entry);
   if (!child_remains.has_value()) {
     return std::nullopt;

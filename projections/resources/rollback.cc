@@ -14,6 +14,7 @@
 #include "projections/resources/drafts.h"
 #include "projections/resources/facts.h"
 #include "projections/resources/removal.h"
+#include "projections/resources/run_labels.h"
 
 namespace projections {
 namespace {
@@ -284,8 +285,14 @@ Judgement JudgeRevert(const RevertRequest& request, const RuleContext& context) 
                      .actor = request.actor,
                      .invalid_spec = request.invalid_spec,
                      .reverts_to = earlier.generation};
-  // References that stay may have targets that the caller cannot see, as with any patch.
   const ResourceEntry* entry = context.image.Find(request.target.id);
+  for (const std::string key : kRunLabels) {
+    patch.labels->erase(key);
+    if (const auto value = entry == nullptr ? std::nullopt : LabelOf(*entry, key)) {
+      patch.labels->emplace(key, *value);
+    }
+  }
+  // References that stay may have targets that the caller cannot see, as with any patch.
   if (entry != nullptr && ReferencesOf(entry->table()) != earlier.references) {
     patch.references = AsRequested(earlier.references);
   }

@@ -9,6 +9,7 @@
 #include "api/cli/report.h"
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/follow.h"
+#include "api/cli/resources/pause.h"
 #include "api/cli/resources/reports.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
@@ -26,6 +27,9 @@ const char* StateOf(const JsonValue& resource) {
   }
   if (IsWaiting(resource)) {
     return "waiting";
+  }
+  if (IsPaused(resource)) {
+    return "paused";
   }
   for (const JsonValue& condition : ListAt(resource, "status.conditions")) {
     if (TextAt(condition, "type") == "Reconciled") {

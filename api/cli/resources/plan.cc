@@ -5,6 +5,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/progress.h"
+#include "api/cli/resources/pause.h"
 #include "api/cli/resources/targets.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
@@ -163,7 +164,7 @@ absl::Status Node::Refuse(const absl::Status& why) const {
 }
 
 JsonObject Node::Wanted() const {
-  return WritableOf(document->value, WantedReferences());
+  return WithRunLabelsOf(live, WritableOf(document->value, WantedReferences()));
 }
 
 JsonObject WritablePart(const JsonValue& resource) {

@@ -1,0 +1,25 @@
+// `halo pause`, `halo resume` and `halo rerun` set the labels of run_labels.h. One thread; the
+// commands block.
+
+#pragma once
+
+#include "api/cli/resources/targets.h"
+
+namespace api::cli::resources {
+
+absl::Status Pause(const TargetFlags& flags, Format format, std::ostream& out);
+absl::Status Resume(const TargetFlags& flags, Format format, std::ostream& out);
+absl::Status Rerun(const TargetFlags& flags, Format format, std::ostream& out);
+
+bool IsPaused(const JsonValue& resource);
+
+// A DELETE refuses a paused resource, but an undo of its creation does not.
+inline constexpr char kPausedDeletionAdvice[] =
+    "it was deleted while it was paused; restore it, resume it and delete it again";
+
+// These two take the writable part of a resource. The first adds those of the labels that `live`
+// has and `writable` lacks.
+JsonObject WithRunLabelsOf(const JsonValue& live, JsonObject writable);
+JsonObject WithoutRunLabels(JsonObject writable);
+
+}  // namespace api::cli::resources
