@@ -22,6 +22,7 @@ from machine import Word, reserve_port, scratch, until  # noqa: E402
 
 API = "/api/hyperfleet/v1"
 OPERATOR = os.urandom(32).hex()
+RUNNING = "not yet: the command has been running since "
 Process = subprocess.Popen[bytes]
 CONFIG = {
     "entities": [
@@ -51,6 +52,7 @@ class Balancer(socketserver.ThreadingTCPServer):
     def __init__(self, cleanup: contextlib.ExitStack, ports: Sequence[int]) -> None:
         super().__init__(("127.0.0.1", 0), socketserver.BaseRequestHandler)
         self.ports, self.port = itertools.cycle(ports), self.server_address[1]
+        self.hides_caller = False  # The caller then cannot ask who it is, as behind some gateways.
         self.wanted = threading.Semaphore(0)
         self.held: queue.Queue[bytes] = queue.Queue()
         cleanup.enter_context(self)
@@ -67,6 +69,8 @@ class Balancer(socketserver.ThreadingTCPServer):
             for end in peers:
                 end.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             while data := (source := select.select([*peers], [], [])[0][0]).recv(65536):
+                if self.hides_caller:
+                    data = data.replace(b"GET /api/v1/me ", b"GET /hidden ")
                 if data.startswith(f"PUT {API}".encode()) and self.wanted.acquire(blocking=False):
                     self.held.put(data if data.endswith(b"}") else data + source.recv(65536))
                 else:
@@ -162,11 +166,23 @@ class AdapterSite:
         self.call(href, "PATCH", {"spec": spec})
 
     def report(self, href: str) -> Any:
-        """Waits for a report on the current generation."""
+        """Waits for a report on the current generation that is not about a run in progress."""
         generation = self.call(href)["generation"]
-        until(lambda: any(report["observed_generation"] == generation
-                          for report in self.call(f"{href}/statuses")["items"]), "it is reported")
-        return self.call(f"{href}/statuses")["items"][0]
+        reports: list[Any] = []
+
+        def is_reported() -> bool:
+            reports[:] = self.call(f"{href}/statuses")["items"]
+            return any(report["observed_generation"] == generation
+                       and RUNNING not in str(report["conditions"]) for report in reports)
+
+        until(is_reported, "it is reported")
+        return reports[0]
+
+    def report_as(self, adapter: str, href: str, message: str = "", **data: object) -> None:
+        conditions = [{"type": name, "status": "True", "message": message}
+                      for name in ("Available", "Applied", "Health")]
+        self.call(f"{href}/statuses", "PUT", {"adapter": adapter, "observed_generation": 1,
+                                              "conditions": conditions, "data": data})
 
     def message(self, href: str) -> str:
         return str(self.report(href)["conditions"][0].get("message", ""))

@@ -10,7 +10,7 @@ import signal
 import time
 import unittest
 
-from adapter_site import API, AdapterSite, Balancer
+from adapter_site import API, RUNNING, AdapterSite, Balancer
 from machine import Folder, until
 from postgres import PRIMARY, STANDBY, Postgres
 
@@ -67,9 +67,10 @@ class AdapterDisasterTest(unittest.TestCase):
         while True:
             page = self.site.call(f"/api/v1/streams/statuses/records?limit=1000{query}")
             for row in page["records"]:
-                # A report of a fallen generation repeats the data of an earlier run.
+                # A report of a fallen generation or a long run repeats an earlier run's data.
                 if (row["record"]["type"] == "adapter report"
-                        and "GenerationFell" not in json.dumps(row)):
+                        and "GenerationFell" not in json.dumps(row)
+                        and RUNNING not in json.dumps(row)):
                     yield int(json.loads(row["record"]["record"]["data"])["fence"])
             if "next" not in page:
                 return

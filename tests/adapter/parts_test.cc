@@ -124,6 +124,8 @@ TEST_F(WorkQueueTest, ATeardownThatHasWaitedForItsNamesakeKeepsItsBackoff) {
   queue.Observe({.id = "b", .generation = 2, .is_deleting = true, .name = "www"});
   Job first = Next();
   first.related_ids = {"b"};
+  queue.Relate("b", "b");
+  queue.ObserveReport("b", /*is_own_adapter=*/false);
   queue.Finish(first, JobEnd::kFailed);
   queue.Observe({.id = "a", .generation = 2, .is_deleting = true, .name = "www"});
   const Job second = Next();
@@ -168,8 +170,9 @@ TEST_F(WorkQueueTest, AnotherReportMakesAFailedJobDueWithoutEndingItsBackoff) {
   queue.Observe({"a", 1});
   Job job = Next();
   job.related_ids = {"a", "owner"};
+  queue.Relate("a", "owner");
+  queue.ObserveReport("owner", /*is_own_adapter=*/false);  // The command is still running.
   queue.Finish(job, JobEnd::kFailed);
-  // A report may have come while the command ran.
   EXPECT_TRUE(Next().is_early);
   queue.Finish(job, JobEnd::kUnchanged);
   queue.ObserveReport("a", /*is_own_adapter=*/true);
@@ -180,6 +183,21 @@ TEST_F(WorkQueueTest, AnotherReportMakesAFailedJobDueWithoutEndingItsBackoff) {
   queue.ObserveReport("a", /*is_own_adapter=*/false);
   queue.Finish(job, JobEnd::kUnchanged);
   EXPECT_TRUE(Next().is_early);
+}
+
+TEST_F(WorkQueueTest, AReportDuringOrAfterASuccessMakesItDue) {
+  queue.Observe({"a", 1, Reported::kSuccess});
+  Job job = Next();
+  job.resync = engine::Deadline::After(kNever);
+  job.related_ids = {"target"};
+  queue.Relate("a", "target");
+  queue.ObserveReport("target", /*is_own_adapter=*/false);
+  queue.Finish(job, JobEnd::kSucceeded);
+  EXPECT_EQ(Next().id, "a");
+  queue.Finish(job, JobEnd::kSkipped);
+  EXPECT_EQ(Next().id, "");
+  queue.ObserveReport("target", /*is_own_adapter=*/false);
+  EXPECT_EQ(Next().id, "a");
 }
 
 TEST(AdapterLeaseTest, EveryAdapterGetsAValidNameOfItsOwn) {

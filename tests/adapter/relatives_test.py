@@ -30,12 +30,6 @@ class RelativesTest(unittest.TestCase):
         (self.site.root / "go").touch()
         until(lambda: self.site.call(href) is None, "the resource is removed")
 
-    def report_as(self, adapter, href, status="True", message="", **data):
-        conditions = [{"type": name, "status": status, "message": message}
-                      for name in ("Available", "Applied", "Health")]
-        self.site.call(f"{href}/statuses", "PUT", {"adapter": adapter, "observed_generation": 1,
-                                                   "conditions": conditions, "data": data})
-
     def certificate(self, name, record):
         return self.site.call(f"{API}/certificates", "POST", {
             "kind": "Certificate", "name": name, "spec": {}, "tenancy": {"team": "pay"},
@@ -91,7 +85,7 @@ class RelativesTest(unittest.TestCase):
         record = site.create("www", "Record", zone, size="of-the-record")
         certificate = self.certificate("tls", record)
         for href in (zone, record, certificate):
-            self.report_as("other", href, kind=site.call(href)["kind"])
+            site.report_as("other", href, kind=site.call(href)["kind"])
         for kind in ("Record", "Certificate"):
             confined = site.runner(RECORD.format(kind), "--resync=10ms", kind=kind,
                                    token=self.token_for(kind))
@@ -139,14 +133,63 @@ class RelativesTest(unittest.TestCase):
         for href in (record, certificate):
             site.report(href)
         for count, href in enumerate((zone, record), 2):
-            self.report_as("other", href, ip=count)
+            site.report_as("other", href, ip=count)
             self.inputs("Record-apply", count)
         until(lambda: '"other"' in site.lines("Certificate-apply")[-1],
               "the certificate has seen the report on its target")
 
         # A new time or message is no change, or two failing adapters would wake each other.
-        self.report_as("other", record, message="again", ip=3)
+        site.report_as("other", record, message="again", ip=3)
         for name in ("later", "last"):
             site.report(site.create(name, "Record", zone))
         self.assertEqual([given["resource"]["name"] for given in self.inputs("Record-apply")],
                          ["www", "www", "www", "later", "last"])
+
+    def test_new_data_of_a_relative_runs_a_success_again_also_under_a_successor(self):
+        site = self.site
+        record = site.create("www", "Record", site.create("shop"))
+        site.report_as("other", record, ip=1)
+        certificate = self.certificate("tls", record)
+        script = r"""jq -r '"\(.resource.name) \(.targets.names[0].reports.other.data.ip)"' \
+                     >>runs"""
+        flags = "--backoff=1h", "--resync=1h", "--parallel=1"
+
+        def stop(runner):
+            runner.terminate()
+            runner.wait(60)
+
+        def has_reported_after(ip):
+            digest = site.report(certificate)["metadata"]
+            site.report_as("other", record, ip=ip)
+            return lambda: site.report(certificate)["metadata"] != digest
+
+        runner = site.runner(script, *flags, kind="Certificate")
+        until(has_reported_after(2), "the second address is applied")
+        stop(runner)
+        is_applied = has_reported_after(3)
+        runner = site.runner(script, *flags, kind="Certificate")
+        until(is_applied, "the address that changed without a runner is applied")
+        stop(runner)
+        # Neither a successor nor a report with the same data repeats anything.
+        site.runner(script, *flags, kind="Certificate")
+        site.report_as("other", record, message="again", ip=3)
+        for name in ("later", "last"):
+            site.report(self.certificate(name, record))
+        self.assertEqual(site.lines("runs"), ["tls 1", "tls 2", "tls 3", "later 3", "last 3"])
+        until(has_reported_after(4), "the successor follows the target too")
+
+    def test_two_adapters_that_answer_each_other_come_to_rest(self):
+        site = self.site
+        script = """jq -r .resource.name >>{0}; echo '{{"runs": '$(wc -l <{0})'}}'"""
+        for adapter in ("provisioner", "down"):
+            site.runner(script.format(adapter), "--backoff=1h", "--resync=1h", "--parallel=1",
+                        kind="Database", adapter=adapter, token=site.new_token(adapter)["token"])
+        # Each of these gives both runners a turn, in which they could run the first one again.
+        for count, name in enumerate(("first", "db-2", "db-3", "db-4", "db-5", "db-6", "db-7"), 1):
+            site.create(name, "Database")
+            until(lambda count=count: all(len(set(site.lines(adapter))) == count
+                                          for adapter in ("provisioner", "down")), "both have run")
+        until(lambda: (site.lines("provisioner") + site.lines("down")).count("first") > 2,
+              "one has answered the other")
+        for adapter in ("provisioner", "down"):
+            self.assertLessEqual(site.lines(adapter).count("first"), 2)

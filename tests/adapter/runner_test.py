@@ -22,9 +22,10 @@ FAILURES = {
     "crashes": ("kill -9 $$", "killed by signal 9"),
     "floods": ("yes", "over 512 KiB to standard output"),
     "shouts": ("yes >&2", "over 16 MiB to standard error"),
-    "chats": ("echo CREATE DATABASE", "not a JSON object"),
-    "lists": ("echo []", "not a JSON object"),
-    "nests": ("echo '" + '{"a":' * 62 + "1" + "}" * 62 + "'", "nested too deeply"),
+    "chats": ("echo a notice >&2; echo CREATE DATABASE",
+              "not a JSON object .*: a notice\nstandard output: CREATE DATABASE$"),
+    "lists": ("echo []", r"not a JSON object: \[\]$"),
+    "nests": ("echo '" + '{"a":' * 62 + "1" + "}" * 62 + "'", 'nested too deeply: {"a"'),
 }
 
 
@@ -309,6 +310,17 @@ class RunnerTest(unittest.TestCase):
             self.site.await_log(process, "\n")
             self.assertIn(cause, self.site.log(process))
             self.assertIn(process.wait(60), (1, 2))
+
+    def test_a_mistyped_name_is_refused_where_the_server_does_not_say_who_calls(self):
+        site = self.site
+        balancer = Balancer(site.cleanup, site.ports)
+        balancer.hides_caller = True
+        mistyped = site.client([site.halo, "adapter", "run", "dsn", "--kind=Zone", "--", "true"],
+                               balancer.port, OPERATOR)
+        site.await_log(mistyped, "\n")
+        self.assertIn('add "dsn" to its required_adapters', site.log(mistyped))
+        site.runner("true", port=balancer.port)
+        self.assertEqual(site.message(site.create("zone")), "")
 
     def test_the_python_example_pages_and_skips_what_it_has_done(self):
         site, names = self.site, [f"db-{number:02}" for number in range(25)]

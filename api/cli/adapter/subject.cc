@@ -4,6 +4,8 @@
 
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
+#include "engine/base/bytes.h"
+#include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
 
 namespace api::cli::adapter {
@@ -38,7 +40,8 @@ absl::StatusOr<JsonObject> ReadReports(const Getter& get, const std::string& res
 }
 
 // A list leaves out what the token may not read, whereas a 404 could also come from a balancer.
-absl::Status ReadRelatives(const Getter& get, std::set<std::string> ids, Subject& subject) {
+absl::Status ReadRelatives(const Getter& get, const IdHandler& on_found, std::set<std::string> ids,
+                           Subject& subject) {
   const std::string all_kinds = std::string(kResourcesRoot) + "resources";
   while (!ids.empty()) {
     std::set<std::string> some;
@@ -51,6 +54,7 @@ absl::Status ReadRelatives(const Getter& get, std::set<std::string> ids, Subject
     ASSIGN_OR_RETURN(const Answer found, GetHaving("items", get, path));
     for (const JsonValue& resource : ListAt(found.body, "items")) {
       const std::string id = TextAt(resource, "id");
+      on_found(id);
       ASSIGN_OR_RETURN(JsonObject reports, ReadReports(get, all_kinds + "/" + PercentEncode(id)));
       subject.relatives[id] = {resource, std::move(reports)};
     }
@@ -97,6 +101,14 @@ void AppendEssence(const JsonObject& reports, std::string& text) {
     text += CanonicalJson(ValueAt(report, "data"));
     for (const JsonValue& condition : ListAt(report, "conditions")) {
       text += TextAt(condition, "type") + TextAt(condition, "status");
+    }
+  }
+}
+
+void AddData(const std::string& id, const JsonObject& reports, JsonObject& all) {
+  for (const auto& [adapter, report] : reports) {
+    if (!MapAt(report, "data").empty()) {
+      all[absl::StrFormat("%s/%s", id, std::string(adapter))] = MapAt(report, "data");
     }
   }
 }
@@ -153,6 +165,22 @@ std::size_t Subject::HashOfOtherReports() const {
   return std::hash<std::string>()(text);
 }
 
+std::string Subject::DigestOfOtherData() const {
+  JsonObject all;
+  AddData(id, other_reports, all);
+  for (const auto& [relative_id, relative] : relatives) {
+    if (relative_id != id) {
+      AddData(relative_id, relative.reports, all);
+    }
+  }
+  return all.empty() ? ""
+                     : "input-" + engine::ToHex(engine::Sha256Of(CanonicalJson(all))).substr(0, 16);
+}
+
+bool Subject::HasNewData() const {
+  return TextAt(report, "metadata.job_name") != DigestOfOtherData();
+}
+
 std::set<std::string> Subject::Ids() const {
   std::set<std::string> ids = {id};
   for (const auto& relative : relatives) {
@@ -177,7 +205,7 @@ absl::StatusOr<Subject> ReadSubject(const Settings& settings, const Getter& get,
   return subject;
 }
 
-absl::Status AddRelatives(const Getter& get, Subject& subject) {
+absl::Status AddRelatives(const Getter& get, const IdHandler& on_found, Subject& subject) {
   if (subject.is_deleting()) {
     RETURN_IF_ERROR(AddLastReferences(get, subject));
   }
@@ -187,9 +215,9 @@ absl::Status AddRelatives(const Getter& get, Subject& subject) {
       targets.insert(TextAt(reference, "id"));
     }
   }
-  RETURN_IF_ERROR(ReadRelatives(get, std::move(targets), subject));
+  RETURN_IF_ERROR(ReadRelatives(get, on_found, std::move(targets), subject));
   for (std::string id = TextAt(subject.resource, "owner_references.id"); !id.empty();) {
-    RETURN_IF_ERROR(ReadRelatives(get, {id}, subject));
+    RETURN_IF_ERROR(ReadRelatives(get, on_found, {id}, subject));
     id = TextAt(RelativeAsInput(subject, id), "resource.owner_references.id");
   }
   if (subject.is_deleting()) {

@@ -37,6 +37,10 @@ struct Subject {
   // Returns a hash of the other reports on the resource and of those on its relatives. It leaves
   // out times and messages, or two adapters that fail would wake each other for ever.
   std::size_t HashOfOtherReports() const;
+  // Returns a digest of only the `data` in those reports, or an empty text if they have none. The
+  // adapter's report keeps it as the name of its job, so that any runner can tell what is new.
+  std::string DigestOfOtherData() const;
+  bool HasNewData() const;
   // Returns the ids of the resource and its relatives.
   std::set<std::string> Ids() const;
 
@@ -58,8 +62,10 @@ absl::StatusOr<Subject> ReadSubject(const Settings& settings, const Getter& get,
                                     const std::string& id);
 
 // Adds the owners and the targets, and gives a finalizing resource its last references again. Fails
-// in the same way, and with kCancelled if the deletion was taken back meanwhile.
-absl::Status AddRelatives(const Getter& get, Subject& subject);
+// in the same way, and with kCancelled if the deletion was taken back meanwhile. `on_found` gets
+// the id of each relative before its reports are read.
+using IdHandler = std::function<void(const std::string& id)>;
+absl::Status AddRelatives(const Getter& get, const IdHandler& on_found, Subject& subject);
 
 // Returns the condition of that type in a report or in a resource's `status`, or null.
 JsonValue ConditionIn(const JsonValue& owner, std::string_view type);

@@ -17,8 +17,8 @@
 #include "api/cli/adapter/program.h"
 #include "api/cli/adapter/run_secrets.h"
 #include "api/cli/adapter/session.h"
-#include "api/cli/commands.h"
 #include "api/cli/terminal.h"
+#include "api/common/json.h"
 #include "api/common/not_yet.h"
 #include "engine/base/deadline.h"
 #include "engine/base/disk.h"
@@ -61,7 +61,9 @@ struct Capture {
     ssize_t size = 0;
     while (!IsFlooded() && (size = read(pipe.reader.get(), buffer.data(), buffer.size())) > 0) {
       total_bytes += static_cast<std::size_t>(size);
-      text.append(buffer.data(), static_cast<std::size_t>(size));
+      const std::string_view bytes(buffer.data(), static_cast<std::size_t>(size));
+      on_read(bytes);
+      text.append(bytes);
       text.erase(0, text.size() - std::min(text.size(), kept_bytes));
     }
     if (size == 0 || IsFlooded()) {
@@ -71,18 +73,19 @@ struct Capture {
 
   std::size_t max_bytes;
   std::size_t kept_bytes;
+  std::function<void(std::string_view)> on_read;
   std::size_t total_bytes = 0;
   std::string text = {};
   Pipe pipe = {};
 };
 
 // Returns the end of what a command wrote, for a message.
-std::string MaskedEndOf(const std::string& written) {
+std::string MaskedEndOf(const std::string& written, const std::vector<std::string>& secrets) {
   const auto end_of = [](const std::string& text) {
     return text.substr(text.size() - std::min(text.size(), kReportedBytes));
   };
   const std::string masked =
-      MaskedOutput(GUARD("adapter.cut-password", false) ? end_of(written) : written, {});
+      MaskedOutput(GUARD("adapter.cut-password", false) ? end_of(written) : written, secrets);
   return PrintableLines(engine::Trim(end_of(masked), " \t\r\n"));
 }
 
@@ -267,32 +270,42 @@ class Subprocess {
     }
     // A filter completes the output after the exit, whereas a background job would spoil it.
     const bool is_whole = ParseJson(output_.text, JsonNumbers::kExact).ok();
-    return {.output = is_whole ? output_.text : output_.text.substr(0, output_bytes_at_exit_)};
+    return {.output = is_whole ? output_.text : output_.text.substr(0, output_bytes_at_exit_),
+            .errors = errors_.text,
+            .secrets = invocation_.secrets};
   }
 
   RunResult Failure(const char* reason, std::string message) const {
-    const std::string errors = MaskedEndOf(errors_.text);
-    const std::string output = MaskedEndOf(output_.text);
-    if (!errors.empty()) {
-      message += ": " + errors;
-    }
-    if (!output.empty()) {
-      message += (errors.empty() ? ": " : "\nstandard output: ") + output;
-    }
-    return {reason, std::move(message)};
+    RunResult result{
+        .output = output_.text, .errors = errors_.text, .secrets = invocation_.secrets};
+    result.Fail(reason, std::move(message));
+    return result;
   }
 
   Invocation invocation_;
   Pipe lifeline_;
   Pipe results_;
-  Capture output_{kMaxOutputBytes, kMaxOutputBytes};
-  Capture errors_{kMaxErrorBytes, kKeptErrorBytes};
+  Capture output_{kMaxOutputBytes, kMaxOutputBytes, invocation_.on_output};
+  Capture errors_{kMaxErrorBytes, kKeptErrorBytes, invocation_.on_errors};
   pid_t watchdog_ = -1;
   std::optional<int> wait_status_;
   std::size_t output_bytes_at_exit_ = 0;
 };
 
 }  // namespace
+
+void RunResult::Fail(const char* why, std::string what) {
+  reason = why;
+  message = std::move(what);
+  const std::string end_of_errors = MaskedEndOf(errors, secrets);
+  const std::string end_of_output = MaskedEndOf(output, secrets);
+  if (!end_of_errors.empty()) {
+    message += ": " + end_of_errors;
+  }
+  if (!end_of_output.empty()) {
+    message += (end_of_errors.empty() ? ": " : "\nstandard output: ") + end_of_output;
+  }
+}
 
 RunResult RunCommand(Invocation invocation) {
   return Subprocess(std::move(invocation)).Run();

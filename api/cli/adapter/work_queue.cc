@@ -57,9 +57,17 @@ void WorkQueue::ObserveReport(const std::string& id, bool is_own_adapter) {
   for (const std::string& dependent : found->second) {
     Entry& entry = entries_.at(dependent);
     if ((dependent != id || !is_own_adapter) && !std::exchange(entry.has_new_report, true) &&
-        entry.failures > 0 && entry.due > engine::SystemClock().SinceBoot()) {
-      Schedule(entry, entry.retry_lane);
+        entry.due > engine::SystemClock().SinceBoot()) {
+      Schedule(entry, entry.failures > 0 ? entry.retry_lane : kRetry);
     }
+  }
+}
+
+void WorkQueue::Relate(const std::string& id, const std::string& related_id) {
+  const engine::MutexLock lock(mutex_);
+  if (const auto found = entries_.find(id); found != entries_.end()) {
+    found->second.job.related_ids.insert(related_id);
+    dependents_[related_id].insert(id);
   }
 }
 
@@ -168,8 +176,6 @@ void WorkQueue::Finish(const Job& job, JobEnd end) {
 
 void WorkQueue::Conclude(Entry& entry, const Job& job, JobEnd end) {
   const engine::Duration now = engine::SystemClock().SinceBoot();
-  // Nobody has watched the reports on new relatives while the command ran.
-  const bool has_news = entry.has_new_report || entry.job.related_ids != job.related_ids;
   SetJob(entry, job);
   entry.holds = end == JobEnd::kHeld ? entry.holds + 1 : 0;
   if (GUARD_AGAINST("adapter.changed-meanwhile", entry.has_changed)) {
@@ -182,7 +188,11 @@ void WorkQueue::Conclude(Entry& entry, const Job& job, JobEnd end) {
     entry.is_torn_down = entry.seen.is_deleting;
     const bool is_confirmed = end == JobEnd::kSkipped || entry.seen.reported == Reported::kSuccess;
     const engine::Duration wait = job.resync->Remaining();
-    Schedule(entry, kBackground, is_confirmed ? wait : std::min(wait, kConfirmationTime));
+    if (entry.has_new_report) {
+      Schedule(entry, kRetry);
+    } else {
+      Schedule(entry, kBackground, is_confirmed ? wait : std::min(wait, kConfirmationTime));
+    }
   } else {
     if (end != JobEnd::kUnchanged) {
       entry.retry_lane =
@@ -190,7 +200,8 @@ void WorkQueue::Conclude(Entry& entry, const Job& job, JobEnd end) {
       entry.retry_at =
           now + engine::NthPause(++entry.failures, backoff_, std::max(backoff_, kLongestBackoff));
     }
-    Schedule(entry, entry.retry_lane, has_news ? engine::Duration() : entry.retry_at - now);
+    Schedule(entry, entry.retry_lane,
+             entry.has_new_report ? engine::Duration() : entry.retry_at - now);
   }
 }
 

@@ -41,9 +41,14 @@ struct Job {
   std::int64_t generation = 0;
   std::optional<engine::Deadline> resync = {};  // It is empty until a worker has found a success.
   std::string lost_write = {};                  // The log has said that the job waits for this one.
-  // A report on one of these resources makes a job that has failed due before its time.
+  bool is_paused = false;                       // The log has said so.
+  // A report on one of these resources makes the job due before its time.
   std::set<std::string> related_ids = {};
   std::size_t hash_of_other_reports = 0;
+  // This many runs in a row have answered new data of others with new data of their own. The next
+  // answer waits until `next_echo`.
+  std::int64_t echoes = 0;
+  engine::Deadline next_echo = engine::Deadline::After({});
 
   // Take sets the rest.
   bool is_early = false;      // The backoff has not ended yet.
@@ -62,6 +67,9 @@ class WorkQueue {
   void Observe(const Observation& seen);
   // Takes the id of a resource that an adapter has reported on.
   void ObserveReport(const std::string& id, bool is_own_adapter);
+  // A worker calls this before it reads the reports on `related_id`, so that it misses no later
+  // one.
+  void Relate(const std::string& id, const std::string& related_id);
   void Remove(const std::string& id);
   std::set<std::string> Ids() const;
   // Returns whether the resource was last seen active at a newer generation.

@@ -5,9 +5,12 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/adapter/connection.h"
+#include "api/cli/adapter/run_log.h"
+#include "api/cli/adapter/run_secrets.h"
 #include "api/cli/adapter/subject.h"
 #include "api/cli/adapter/subprocess.h"
 #include "api/cli/grants.h"
+#include "api/cli/resources/pause.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/not_yet.h"
@@ -30,15 +33,16 @@ constexpr std::size_t kLevelsAroundData = 4;
 
 // Returns the data to report. Turns `result` into a failure if its output cannot be data.
 JsonValue DataOf(const Subject& subject, RunResult& result) {
-  if (!engine::Trim(result.output, " \t\r\n").empty()) {
+  if (result.ok() && !engine::Trim(result.output, " \t\r\n").empty()) {
     JsonParse parsed = ParseJson(result.output, JsonNumbers::kExact);
     const std::string nested =
         std::string(kLevelsAroundData, '[') + result.output + std::string(kLevelsAroundData, ']');
     if (!parsed.ok() || !parsed.value->is_object()) {
-      result = {"InvalidOutput", "the command's output is not a JSON object" +
-                                     (parsed.ok() ? "" : ": " + Printable(parsed.error.message))};
+      result.Fail("InvalidOutput",
+                  "the command's output is not a JSON object" +
+                      (parsed.ok() ? "" : " (" + Printable(parsed.error.message) + ")"));
     } else if (!ParseJson(nested, JsonNumbers::kExact).ok()) {
-      result = {"InvalidOutput", "the command's output is nested too deeply"};
+      result.Fail("InvalidOutput", "the command's output is nested too deeply");
     } else {
       return *std::move(parsed.value);
     }
@@ -95,6 +99,18 @@ bool IsHeld(const Subject& subject, Job& job, AppliedGenerations& applied) {
   return true;
 }
 
+std::string TenantTextOf(const Subject& subject) {
+  return projections::TenancyText(TenancyAt(subject.resource, "tenancy"));
+}
+
+// A report about a run in progress must not withdraw a success, on which other scripts may depend,
+// or hide a failure of this generation.
+bool MayReportProgress(const Subject& subject) {
+  const JsonValue goal = subject.CurrentCondition(subject.goal());
+  return (goal.is_null() || TextAt(goal, "reason") == kNotYetReason) &&
+         TextAt(ConditionIn(subject.report, subject.goal()), "status") != "True";
+}
+
 class Worker {
  public:
   Worker(const Settings& settings, engine::Term& term, const std::string& token, WorkQueue& queue,
@@ -108,9 +124,22 @@ class Worker {
 
   absl::StatusOr<JobEnd> Handle(Job& job) {
     const Getter get = [this](const std::string& path) { return Send("GET", path); };
+    const IdHandler relate = [this, &job](const std::string& id) {
+      job.related_ids.insert(id);
+      queue_.Relate(job.id, id);
+    };
+    relate(job.id);
     ASSIGN_OR_RETURN(Subject subject, ReadSubject(settings_, get, job.id));
     if (GUARD_AGAINST("adapter.lost-write", IsHeld(subject, job, applied_))) {
       return JobEnd::kHeld;
+    }
+    const bool was_paused = std::exchange(job.is_paused, resources::IsPaused(subject.resource));
+    if (job.is_paused) {
+      if (!was_paused) {
+        LogAbout(subject, engine::Severity::kInfo, "the resource is paused");
+      }
+      return subject.is_deleting() ? Wait(subject, resources::kPausedDeletionAdvice)
+                                   : JobEnd::kHeld;
     }
     const auto higher =
         applied_.HigherThan(job.id, subject.generation(),
@@ -123,7 +152,14 @@ class Worker {
         GUARD("adapter.restored", job.generation == subject.generation())) {
       job.resync = subject.is_deleting() ? engine::Deadline::After(settings_.resync)
                                          : job.resync.value_or(ResyncAfter(subject.report));
-      if (subject.is_deleting() || !job.resync->HasPassed()) {
+      if (subject.is_deleting()) {
+        return JobEnd::kSkipped;
+      }
+      RETURN_IF_ERROR(AddRelatives(get, relate, subject));
+      if (subject.HasNewData()) {
+        job.resync = job.resync->EarlierOf(job.next_echo);
+      }
+      if (!job.resync->HasPassed()) {
         return JobEnd::kSkipped;
       }
     }
@@ -135,7 +171,9 @@ class Worker {
         !settings_.ignores_children) {
       return Wait(subject, "its children are deleted first");
     }
-    RETURN_IF_ERROR(AddRelatives(get, subject));
+    if (subject.relatives.empty()) {
+      RETURN_IF_ERROR(AddRelatives(get, relate, subject));
+    }
     job.related_ids = subject.Ids();
     const std::size_t hash = subject.HashOfOtherReports();
     if (std::exchange(job.hash_of_other_reports, hash) == hash && job.is_early) {
@@ -146,18 +184,65 @@ class Worker {
 
  private:
   absl::StatusOr<JobEnd> Run(const Subject& subject, Job& job) {
+    Invocation invocation = InvocationFor(subject);
+    invocation.secrets = secrets_.Of(invocation.input, [this](const auto& path) {
+      const Answer answer = connection_.Send("GET", path);
+      return answer.ok() ? answer.body : JsonValue();
+    });
     RETURN_IF_ERROR(CheckMayRun(subject));
     LogAbout(subject, engine::Severity::kInfo, "the command starts");
     applied_.Note(job.id, subject.generation(), subject.reported_at());
-    RunResult result = RunCommand(InvocationFor(subject));
+    RunResult result;
+    const RunCounts::Run counted(*settings_.counts, subject.action(), result.reason);
+    result = RunWithLog(subject, std::move(invocation));
     RETURN_IF_ERROR(CheckMayRun(subject));
     RETURN_IF_ERROR(Report(subject, result));
     job.generation = subject.generation();
     job.resync = engine::Deadline::After(settings_.resync);
-    if (result.reason == kTimedOutReason) {
-      return JobEnd::kTimedOut;
+    if (!result.ok()) {
+      return result.reason == kTimedOutReason ? JobEnd::kTimedOut : JobEnd::kFailed;
     }
-    return result.ok() ? JobEnd::kSucceeded : JobEnd::kFailed;
+    CountEcho(subject, DataOf(subject, result), job);
+    return JobEnd::kSucceeded;
+  }
+
+  // Two adapters that answer each other's new data with new data would never rest. So the pause
+  // before such an answer doubles, until the resync comes first.
+  void CountEcho(const Subject& subject, const JsonValue& data, Job& job) const {
+    if (subject.CurrentCondition(subject.goal()).is_null() ||
+        JsonEquals(MapAt(data, ""), MapAt(subject.report, "data"))) {
+      job.echoes = 0;
+    } else if (subject.HasNewData()) {
+      ++job.echoes;
+    }
+    job.next_echo = engine::Deadline::After(
+        job.echoes == 0 ? engine::Duration()
+                        : engine::NthPause(job.echoes, settings_.backoff, settings_.resync));
+  }
+
+  // The log's thread may use the connection, because this one does not until the log has ended.
+  RunResult RunWithLog(const Subject& subject, Invocation invocation) {
+    const std::string start = engine::FormatTimestamp(engine::SystemClock().Now());
+    RunLog log(
+        invocation.secrets,
+        [&](const char* stream, const std::string& line) {
+          engine::Log(engine::Severity::kInfo, "the command wrote",
+                      {{"action", subject.action()},
+                       {"name", TextAt(subject.resource, "name")},
+                       {"tenant", TenantTextOf(subject)},
+                       {"id", subject.id},
+                       {"stream", stream},
+                       {"line", line}});
+        },
+        [&] {
+          RunResult running{kNotYetReason, "not yet: the command has been running since " + start};
+          if (MayReportProgress(subject) && CheckMayRun(subject).ok()) {
+            SendReport(subject, running);
+          }
+        });
+    invocation.on_output = std::bind_front(&RunLog::AddOutput, &log);
+    invocation.on_errors = std::bind_front(&RunLog::AddErrors, &log);
+    return RunCommand(std::move(invocation));
   }
 
   // Reports once why the command does not run yet. The result of an earlier run says more.
@@ -202,7 +287,7 @@ class Worker {
                 {{"action", subject.action()},
                  {"name", TextAt(subject.resource, "name")},
                  {"owner", TextAt(subject.resource, "owner_references.id")},
-                 {"tenant", projections::TenancyText(TenancyAt(subject.resource, "tenancy"))},
+                 {"tenant", TenantTextOf(subject)},
                  {"id", subject.id},
                  {"generation", subject.generation()},
                  {"fence", token_}});
@@ -250,7 +335,7 @@ class Worker {
   absl::Status Report(const Subject& subject, RunResult& result) {
     Answer answer = SendReport(subject, result);
     if (result.ok() && (answer.status == 400 || answer.status == 413)) {
-      result = {"InvalidOutput", "the command's output was refused: " + answer.error};
+      result.Fail("InvalidOutput", "the command's output was refused (" + answer.error + ")");
       answer = SendReport(subject, result);
     }
     if (!answer.ok()) {
@@ -268,6 +353,9 @@ class Worker {
     body["observed_generation"] = subject.generation();
     body["data"] = DataOf(subject, result);
     body["conditions"] = ConditionsOf(subject, result);
+    if (const std::string digest = subject.DigestOfOtherData(); !digest.empty()) {
+      body["metadata"].emplace_object()["job_name"] = digest;
+    }
     return Send("PUT", subject.path + "/statuses", body, settings_.lease + ":" + token_);
   }
 
@@ -277,6 +365,7 @@ class Worker {
   WorkQueue& queue_;
   AppliedGenerations& applied_;
   Connection connection_;
+  RunSecrets secrets_;
 };
 
 }  // namespace

@@ -71,6 +71,12 @@ class Follower {
     for (const auto& entry : known_) {
       expected.insert(entry.first);
     }
+    if (request_.on_report) {
+      last_reports_.clear();
+      for (const JsonValue& item : found.items) {
+        request_.on_report(TextAt(item, "id"), "");
+      }
+    }
     RETURN_IF_ERROR(Report(std::move(found.items), std::move(expected)));
     cursor_ = found.cursor;
     is_cursor_new_ = true;
@@ -191,7 +197,7 @@ class Follower {
 
   // After its other final events the server closes the stream, and the watch resumes.
   absl::Status Wake(const std::string& event, const std::string& data,
-                    std::set<std::string>& woken) const {
+                    std::set<std::string>& woken) {
     if (event == "damaged") {
       return absl::DataLossError("the server's history is damaged; its /readyz says where");
     }
@@ -202,7 +208,7 @@ class Follower {
     const JsonValue record = parsed.value.value_or(nullptr);
     const std::string key = TextAt(record, "key");
     const projections::StatusKey parts(key);
-    if (request_.on_report && !parts.adapter.empty()) {
+    if (request_.on_report && !parts.adapter.empty() && IsNewReport(key, record)) {
       request_.on_report(parts.resource_id, parts.adapter);
     }
     const std::string id(parts.resource_id);
@@ -216,12 +222,29 @@ class Follower {
     return absl::OkStatus();
   }
 
+  // Most reports only renew the last one, and each would make all dependents read their input.
+  bool IsNewReport(const std::string& key, const JsonValue& event) {
+    const JsonValue& report = ValueAt(event, "record");
+    if (ListAt(report, "conditions").empty()) {
+      last_reports_.erase(key);
+      return true;
+    }
+    std::string text = CanonicalJson(ValueAt(report, "observed_generation")) +
+                       CanonicalJson(ValueAt(report, "data"));
+    for (const JsonValue& condition : ListAt(report, "conditions")) {
+      text += TextAt(condition, "type") + TextAt(condition, "status");
+    }
+    const std::size_t hash = std::hash<std::string>()(text);
+    return std::exchange(last_reports_[key], hash) != hash;
+  }
+
   ResourceClient& client_;
   const FollowRequest& request_;
   const SightingHandler& handler_;
   std::set<std::string> ids_;
   std::map<std::string, JsonValue> known_;
-  std::string cursor_;  // It is empty if the resources must be listed.
+  std::map<std::string, std::size_t> last_reports_;  // It maps a report's key to a hash.
+  std::string cursor_;                               // It is empty if the resources must be listed.
   bool is_cursor_new_ = false;
   bool is_first_ = true;
   bool has_heard_ = false;

@@ -23,8 +23,9 @@ struct FollowRequest {
   // If there are any, only these resources are followed, and each is sighted in the first call.
   JsonArray only = {};
   engine::Deadline deadline = engine::Deadline::Infinite();
-  // It is told of reports on resources of `kind` and of `related_kinds`, but misses those that a
-  // new list skips. REQUIRES: with related kinds, there is neither a search nor `only`.
+  // It is told of reports on resources of `kind` and of `related_kinds`, unless they repeat the
+  // last one. A new list may have skipped some, so it is then told each listed id with an empty
+  // adapter. REQUIRES: with related kinds, there is neither a search nor `only`.
   std::function<void(std::string_view id, std::string_view adapter)> on_report = {};
   std::set<std::string> related_kinds = {};
 };
