@@ -257,6 +257,9 @@ JsonObject OperationObject(const projections::Registry& registry,
   }
   if (operation.action == ResourceAction::kCreate && operation.scope.kind != nullptr) {
     AddDeletionRules(*operation.scope.kind, object);
+    // A runner checks its name against these, also if it cannot read the kinds.
+    const auto& adapters = operation.scope.kind->required_adapters;
+    object["x-required-adapters"] = JsonArray(adapters.begin(), adapters.end());
   }
   AddRefusals(described.refused, described.responses);
   object["responses"] = std::move(described.responses);

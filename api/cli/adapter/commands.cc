@@ -115,15 +115,19 @@ absl::Status CheckMayReport(resources::ResourceClient& client, const Settings& s
 
 // Halo would remove the resources without waiting for `delete`, and the real things would stay.
 absl::Status CheckRequired(resources::ResourceClient& client, const Settings& settings) {
-  // A server shows no definitions to a caller without a credential.
-  if (client.Me().is_null()) {
-    return absl::OkStatus();
+  std::vector<std::string> required = settings.kind.required_adapters;
+  // A server of 0.6.0 names them only in the definition, which not every caller can read.
+  if (required.empty()) {
+    const JsonValue definition = client.DefinitionOf(settings.kind);
+    if (TextAt(definition, "kind").empty()) {
+      return absl::UnavailableError(
+          absl::StrFormat("the server names no required adapter of the kind %s; add \"%s\" to its "
+                          "required_adapters, or upgrade the server if it is older than 0.7.0",
+                          settings.kind.kind, settings.adapter));
+    }
+    required = NamesAt(definition, "required_adapters");
   }
-  const JsonValue definition = client.DefinitionOf(settings.kind);
-  if (TextAt(definition, "kind").empty()) {
-    return absl::UnavailableError("cannot read the definition of the kind " + settings.kind.kind);
-  }
-  if (std::ranges::count(NamesAt(definition, "required_adapters"), settings.adapter) == 0) {
+  if (std::ranges::count(required, settings.adapter) == 0) {
     return absl::FailedPreconditionError(
         absl::StrFormat("the kind %s does not require this adapter, so no `delete` would run; add "
                         "\"%s\" to its required_adapters",

@@ -1,8 +1,7 @@
 cli_adapter_lib = static_library('cli_adapter',
   files('applied_generations.cc', 'commands.cc', 'connection.cc', 'monitor.cc', 'program.cc',
-        'reaper.cc', 'remote_leases.cc', 'runner.cc', 'session.cc', 'subject.cc', 'subprocess.cc',
-        'work_queue.cc', 'worker.cc'),
-  files('run_secrets.cc'),
+        'reaper.cc', 'remote_leases.cc', 'run_log.cc', 'run_secrets.cc', 'runner.cc', 'session.cc',
+        'subject.cc', 'subprocess.cc', 'work_queue.cc', 'worker.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,
   dependencies: [pch_dep, cli_resources_dep, server_dep])

@@ -1,5 +1,7 @@
 #include "api/cli/resources/commands.h"
 
+#include "api/cli/resources/pause.h"
+
 namespace api::cli {
 namespace resources {
 namespace {
@@ -57,6 +59,14 @@ void AddRestore(Command& halo) {
   RestoreFlags& flags = BindToResources(command, Restore);
   AddNameOptions(command, flags, true, "a whole name or id; without one, list the deleted ones");
   AddConsentOptions(command, flags);
+}
+
+void AddRunControl(Command& halo, const std::string& name, const char* summary,
+                   CommandFunction<TargetFlags> function) {
+  Command& command = halo.AddCommand(name, summary, "halo " + name + " cluster prod");
+  TargetFlags& flags = BindToResources(command, function);
+  AddNameOptions(command, flags, true, "whole names, or at least 8 characters of ids");
+  AddReasonOption(command, flags);
 }
 
 void AddUndo(Command& halo) {
@@ -139,6 +149,9 @@ void AddAll(Command& halo) {
   AddNameOptions(history, history_flags, true,
                  "a name, an id or a unique prefix; the whole name or id of a removed one");
   AddMaskFlags(history, history_flags.mask);
+  AddRunControl(halo, "pause", "make the runners leave a resource alone", Pause);
+  AddRunControl(halo, "resume", "end a resource's pause", Resume);
+  AddRunControl(halo, "rerun", "make the adapters work on a resource again", Rerun);
   AddRevert(halo);
   AddRestore(halo);
   AddUndo(halo);

@@ -5,7 +5,7 @@ cli_resources_lib = static_library('cli_resources',
         'preview.cc', 'removed.cc', 'restore.cc', 'revert.cc', 'tenant_checks.cc',
         'prune.cc', 'rehearsal.cc', 'reports.cc', 'selector.cc', 'undo_span.cc',
         'defaults.cc', 'deletion_forecast.cc', 'undo.cc', 'yaml_values.cc',
-        'waiting_owner.cc'),
+        'waiting_owner.cc', 'pause.cc'),
   include_directories: root_inc,
   override_options: quick_to_compile,
   dependencies: [pch_dep, cli_dep, re2_dep])

@@ -27,7 +27,7 @@ namespace {
 constexpr char kRoot[] = "/api/hyperfleet/v1/";
 constexpr char kBriefFields[] =
     "kind,name,generation,tenancy,owner_references,created_time,deleted_time,status.conditions,"
-    "delete_after,delete_requested_by,delete_refusal";
+    "delete_after,delete_requested_by,delete_refusal,labels";
 // The server gives up after 30 s, and its answer says more than a timeout here would.
 constexpr std::chrono::seconds kRequestTime(35);
 constexpr std::chrono::seconds kRetryTime(30);
@@ -83,6 +83,7 @@ Kind KindIn(const JsonValue& document, std::string_view plural, const JsonValue&
   }
   kind.deletion_delay =
       std::chrono::seconds(static_cast<int>(NumberAt(operations, "post.x-deletion-delay-seconds")));
+  kind.required_adapters = NamesAt(operations, "post.x-required-adapters");
   const JsonValue& fields = FieldsOfCreate(document, operations);
   kind.name_min_len = static_cast<int>(NumberAt(fields, "name.minLength"));
   kind.name_max_len = static_cast<int>(NumberAt(fields, "name.maxLength"));

@@ -18,7 +18,7 @@
 
 namespace api::cli::resources {
 
-// A client knows a kind's names, its parent, its references and the bounds of its names.
+// A client knows a kind's names, its parent, references and adapters, and the bounds of its names.
 using Kind = projections::EntityDescriptor;
 
 // It is empty if the schema is unknown, and null if the kind has none.
@@ -43,7 +43,7 @@ struct Reply {
 struct Query {
   std::string search = {};
   std::string as_of = {};
-  bool is_brief = false;  // The items then lack spec, labels and references.
+  bool is_brief = false;  // The items then lack spec and references.
   bool wants_one_page = false;
   // With these, only the resources that have this reference are listed.
   std::string ref_type = {};

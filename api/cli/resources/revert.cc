@@ -2,6 +2,7 @@
 
 #include "api/cli/resources/differences.h"
 #include "api/cli/resources/history.h"
+#include "api/cli/resources/pause.h"
 #include "api/cli/resources/plan.h"
 #include "api/cli/resources/preview.h"
 #include "api/cli/terminal.h"
@@ -31,8 +32,8 @@ absl::StatusOr<JsonValue> RevertBodyOf(ResourceClient& client, const RevertFlags
       return false;
     }
     earlier = ValueAt(item, "generation");
-    return !GUARD_AGAINST("cli.revert-same",
-                          JsonEquals(WritablePart(state), WritablePart(current)));
+    return !GUARD_AGAINST("cli.revert-same", JsonEquals(WithoutRunLabels(WritablePart(state)),
+                                                        WithoutRunLabels(WritablePart(current))));
   };
   RETURN_IF_ERROR(ReadHistory(client, path, differs).status());
   if (!earlier.is_null()) {

@@ -9,6 +9,7 @@
 #include "api/cli/progress.h"
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/follow.h"
+#include "api/cli/resources/pause.h"
 #include "api/cli/resources/plan.h"
 #include "api/cli/resources/reports.h"
 #include "api/cli/terminal.h"
@@ -83,7 +84,7 @@ std::string WhyUnmet(const Goal& goal, const JsonValue& resource) {
 std::string ExplainUnmet(ResourceClient& client, const Kind& kind, const Goal& goal,
                          JsonValue resource, const MaskFlags& mask) {
   const std::string why = WhyUnmet(goal, resource);
-  std::string lines = Printable(why);
+  std::string lines = (IsPaused(resource) ? "it is paused; " : "") + Printable(why);
   AddReports(client, kind, resource).IgnoreError();
   for (const JsonValue& report : ListAt(resource, "status.reports")) {
     const std::string failure = FailureIn(report, resource);
