@@ -16,11 +16,12 @@ async function keepEditing(tab) {
 }
 
 /** The cookie goes as it does when it expires, and the user notices by confirming. */
-async function expireAndConfirm(tab, button) {
+async function expireAndConfirm(tab) {
   tab.expected = /401/;
   await tab.fill('Reason', TEXT);
   await tab.page.context().clearCookies();
-  await tab.button(button).dispatchEvent('click');
+  // A live update may have noticed first, and then the dialog is gone already.
+  await tab.page.evaluate(() => document.querySelector('dialog .go')?.click());
   await tab.sees('What you typed is kept');
   await tab.loses('', 'dialog');
 }
@@ -58,7 +59,7 @@ export async function ADialogReturnsAfterALoginWithTheToken() {
   const tab = await open(new Server('--memory').start(), null, 'kills');
   await tab.press('Kill by name…');
   await tab.fill('Name', 'checkout');
-  await expireAndConfirm(tab, 'Kill it');
+  await expireAndConfirm(tab);
   await tab.logIn();
   await tab.answer({}, 'Kill it');
   await tab.sees(TEXT);
@@ -70,13 +71,13 @@ export async function ADialogReturnsAfterALoginAtTheProviderButOnlyToItsAuthor()
   const tab = await open(company(), 'olga', 'kiosk');
   const context = tab.page.context();
   await tab.press('Ask…', tab.row('Model large'));
-  await expireAndConfirm(tab, 'Send the request');
+  await expireAndConfirm(tab);
   await tab.follow('Log in with your company account');
   await tab.has('dialog[open]');
   assert.equal(await tab.page.getByLabel('Reason').inputValue(), TEXT);
 
   await Promise.all(context.pages().map((page) => page !== tab.page && page.close()));
-  await expireAndConfirm(tab, 'Send the request');
+  await expireAndConfirm(tab);
   await context.addCookies([{ name: 'halo_session', value: session('otto'), url: tab.server.url }]);
   await tab.another('kiosk');
   await tab.sees('otto', '.who');

@@ -4,6 +4,7 @@ import { href } from '../lib/address.js';
 import { UNVERSIONED, post } from '../lib/api.js';
 import { find, h, valuesOf } from '../lib/dom.js';
 import { paint, state } from '../lib/state.js';
+import { action } from '../ui/buttons.js';
 import { facts, field, head, mistake, note, say, time } from '../ui/parts.js';
 import { explain } from '../ui/states.js';
 
@@ -94,8 +95,8 @@ const question = ({ host, address, sameAddress, startedAt, sessionEndsAt }) => [
   }),
   h(
     'div.acts',
-    h('button.btn.go', { onclick: () => decide('confirm') }, 'Confirm'),
-    h('button.btn', { onclick: () => decide('deny') }, 'Deny'),
+    action('Confirm', () => decide('confirm'), { look: 'go' }),
+    action('Deny', () => decide('deny')),
   ),
 ];
 

@@ -21,9 +21,9 @@ function check({ reason, typed }, values) {
   if (reason && !values.reason) {
     return { field: 'reason', words: 'Say why, so that others can understand it later.' };
   }
-  return typed && values.typed !== typed.trim()
-    ? { field: 'typed', words: 'Type the name exactly as it is shown.' }
-    : null;
+  if (!typed || values.typed === typed.trim()) return null;
+  const what = typed.includes(' ') ? 'the words exactly as they are' : 'the name exactly as it is';
+  return { field: 'typed', words: `Type ${what} shown.` };
 }
 
 /**
