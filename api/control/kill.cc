@@ -1,4 +1,3 @@
-#include <algorithm>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -11,7 +10,7 @@
 #include "api/control/handlers.h"
 #include "api/control/kill_room.h"
 #include "api/control/kill_signer.h"
-#include "api/dispatch/parameters.h"
+#include "api/control/shared/versions.h"
 #include "api/policy/policy.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -51,13 +50,11 @@ std::optional<Response> RefuseOtherKill(const Request& request, std::string_view
   if (killed == nullptr) {
     return ControlError(412, absl::StrFormat("the kill of %s is lifted already", name));
   }
-  const std::string at = engine::FormatTimestamp(killed->at);
-  const auto names_it = [&](std::string_view tag) { return tag == "*" || tag == '"' + at + '"'; };
-  if (std::ranges::any_of(HeaderItems(request, "If-Match"), names_it)) {
+  if (!NamesOtherVersion(request, engine::FormatTimestamp(killed->at))) {
     return std::nullopt;
   }
-  return ControlError(412, absl::StrFormat("a newer kill of %s is in force, by %s: %s",
-                                           name, killed->by, killed->reason));
+  return ControlError(412, absl::StrFormat("a newer kill of %s is in force, by %s: %s", name,
+                                           killed->by, killed->reason));
 }
 
 absl::StatusOr<Decision> DecideKill(ControlSetup setup, KillTarget target,

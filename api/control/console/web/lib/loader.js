@@ -121,11 +121,20 @@ export async function load(unasked = false) {
   state.unasked = unasked;
   show({ isLoading: true });
   const slow =
-    place === shown.place ? 0 : setTimeout(show, 300, { place: '', address: '', hasData, view: loadingPage });
+    place === shown.place
+      ? 0
+      : setTimeout(show, 300, { place: '', address: '', hasData, view: loadingPage });
   try {
     const view = await viewAt(route, isLatest);
     state.currentAt = Date.now();
-    show({ place, address: location.hash, view, hasData: true, error: undefined, isLoading: false });
+    show({
+      place,
+      address: location.hash,
+      view,
+      hasData: true,
+      error: undefined,
+      isLoading: false,
+    });
   } catch (error) {
     const keeps = hasData && statusOf(error) !== 404;
     const view = keeps ? shown.view : () => failedPage(route, error);

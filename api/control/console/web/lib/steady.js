@@ -149,7 +149,9 @@ function isSecondClick({ detail, timeStamp, clientX, clientY }) {
   if (!isTouch || !lastClick || !detail) return detail > 1;
   const first = lastClick.event;
   const distance = Math.hypot(clientX - first.clientX, clientY - first.clientY);
-  return detail > 1 || (timeStamp - first.timeStamp < DOUBLE_TAP.ms && distance < DOUBLE_TAP.pixels);
+  return (
+    detail > 1 || (timeStamp - first.timeStamp < DOUBLE_TAP.ms && distance < DOUBLE_TAP.pixels)
+  );
 }
 
 /**

@@ -124,7 +124,8 @@ async function askCreation() {
     fields: ({ role }) => tokenFields(role, kinds, known),
     cancel: 'Cancel',
     confirm: 'Create the token',
-    run: async (values) => showOnce(await post('service-tokens', { seen: UNVERSIONED }, orderOf(values, kinds))),
+    run: async (values) =>
+      showOnce(await post('service-tokens', { seen: UNVERSIONED }, orderOf(values, kinds))),
   });
 }
 

@@ -167,7 +167,11 @@ class Dialog {
       { key: 'discard' },
       h('b', { role: 'alert' }, 'Discard what you typed?'),
       h('button.btn.bad', { type: 'button', onclick: discard }, 'Discard'),
-      h('button.btn.go', { type: 'button', onclick: () => this.askToDiscard(null) }, 'Keep editing'),
+      h(
+        'button.btn.go',
+        { type: 'button', onclick: () => this.askToDiscard(null) },
+        'Keep editing',
+      ),
     );
   }
 

@@ -34,7 +34,11 @@ export function loginCard({ oidc, token }, hasEnded) {
       hasEnded && h('p.soft', 'Your session has ended. Log in to return to your page.'),
       target && h('p.soft', 'What you typed is kept for as long as this tab stays open.'),
       oidc &&
-        h('a.btn.go', { href: `${ROOT}/auth/login`, target, onclick }, 'Log in with your company account'),
+        h(
+          'a.btn.go',
+          { href: `${ROOT}/auth/login`, target, onclick },
+          'Log in with your company account',
+        ),
       token &&
         h(
           'form.stack',
