@@ -394,7 +394,7 @@ export const READING_ACTIONS = { 'shared/audit_search.js': 1 };
 
 /**
  * The number of calls in each file that send something else than a GET. One more means a write that
- * the table above must reach. Only logging in and out are not in it: neither has a row or a version.
+ * the table above must reach. It leaves out only logging in and out, which have no target.
  */
 export const WRITING_CALLS = {
   'lib/api.js': 2,
