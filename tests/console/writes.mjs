@@ -292,7 +292,7 @@ export const BUTTONS = {
       setUp: at('kinds/Channel'),
       steps: () => [[reason, 'Adopt']],
       async meanwhile(server) {
-        const { status: _, ...definition } = await server.call('kinds/Channel');
+        const definition = { ...(await server.call('kinds/Channel')), status: undefined };
         await put(server, 'kinds/Channel?adopt=true', { ...definition, name_min_len: 2 });
       },
       says: OUTDATED,
