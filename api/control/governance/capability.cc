@@ -165,6 +165,7 @@ absl::StatusOr<StepDecision> DecideRolloutApproval(const Call& call,
 Response ApproveRollout(Store& store, const Call& call) {
   const std::string_view text = call.request->body();
   const auto body = JsonFields::OfBody(text.empty() ? "{}" : text, kMaxGovernanceBodyBytes);
+  body.RefuseUnknown({"ticket", "key"});
   const std::string typed = body.Text("ticket");
   const OfferedApproval offered{std::string(engine::Trim(typed, " \t\r\n")), body.Text("key")};
   if (!body.fault().empty()) {

@@ -80,6 +80,7 @@ Response DecideAccessRequest(const std::string& action, PolicyWriter& writer, co
   }
   const auto body =
       JsonFields::OfBody(call.request->body(), kMaxRequestBodyBytes, /*allow_nul=*/true);
+  body.RefuseUnknown({"note"});
   EffectWork work{AuditDraftOf(call, action, id), TrimTyped(body.Text("note"))};
   work.audit.details = {{"user", request->user},
                         {"kind", request->kind},

@@ -76,6 +76,10 @@ TEST_P(GovernedControllerTest, AnAdvanceWaitsForApprovalsOfThisVeryChange) {
   EXPECT_THAT(Reason(), HasSubstr("halo rollout approve r1"));
   EXPECT_EQ(Events().At("/0/verdict"), "awaiting_approval");
   EXPECT_EQ(a().Post("/api/v1/rollouts/r1/approve").status, 403);
+  EXPECT_EQ(
+      a().Post("/api/v1/rollouts/r1/approve", R"({"step":"x"})", Session("carol", {"approvers"}))
+          .Said(),
+      R"(400 invalid JSON: "step" is an unknown member)");
   EXPECT_EQ(Approve(kAlice).At("/quorum/met"), "false");
   EXPECT_EQ(Approve(kCarol).At("/quorum/met"), "true");
   for (const auto& [from, to] : {std::pair("large-2", "large-3"),

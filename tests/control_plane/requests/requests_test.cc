@@ -138,6 +138,8 @@ TEST_P(AccessRequestTest, C26P13DenialsModelsAndHarnessesOpenNoPullRequest) {
   }
   const std::string id = Ask(a()).At("/id");
   EXPECT_THAT(Decide(a(), id, "deny", "{").Said(), HasSubstr("400 invalid JSON: "));
+  EXPECT_THAT(Decide(a(), id, "approve", R"({"until":"friday"})").Said(),
+              HasSubstr(R"(400 invalid JSON: "until" is an unknown member)"));
   EXPECT_EQ(Decide(other(), id, "deny", R"({"note":" Not yet. "})").At("/note"), "Not yet.");
   EXPECT_EQ(Decide(a(), id).Said(), "409 request is denied");
   EXPECT_EQ(Story(a(), id), "denied request.create request.deny");
