@@ -19,11 +19,11 @@
 #include "api/cli/adapter/session.h"
 #include "api/cli/terminal.h"
 #include "api/common/json.h"
-#include "api/common/not_yet.h"
 #include "engine/base/deadline.h"
 #include "engine/base/disk.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
+#include "projections/statuses/not_yet.h"
 
 namespace api::cli::adapter {
 namespace {
@@ -260,7 +260,7 @@ class Subprocess {
     }
     const int code = WEXITSTATUS(status);
     if (code == EX_TEMPFAIL) {
-      return Failure(kNotYetReason, "not yet");
+      return Failure(projections::kNotYetReason, "not yet");
     }
     if (code == kNotFoundByEnv && !FlawOfFirstLine(invocation_.argv[0]).empty()) {
       return NotStarted("");

@@ -13,7 +13,6 @@
 #include "api/cli/resources/pause.h"
 #include "api/cli/terminal.h"
 #include "api/common/json_path.h"
-#include "api/common/not_yet.h"
 #include "api/dispatch/adapter_headers.h"
 #include "engine/base/backoff.h"
 #include "engine/base/guard.h"
@@ -22,6 +21,7 @@
 #include "engine/base/status_message.h"
 #include "engine/base/text.h"
 #include "projections/resources/tenant_scope.h"
+#include "projections/statuses/not_yet.h"
 
 namespace api::cli::adapter {
 namespace {
@@ -58,7 +58,7 @@ JsonArray ConditionsOf(const Subject& subject, const RunResult& result) {
     condition["message"] = result.message;
   }
   // A teardown that waits leaves the thing as it is, and a child's command may need to know that.
-  const bool is_untouched = subject.is_deleting() && result.reason == kNotYetReason;
+  const bool is_untouched = subject.is_deleting() && result.reason == projections::kNotYetReason;
   JsonArray conditions;
   for (const char* type : {"Available", "Applied", "Health"}) {
     condition["type"] = type;
@@ -107,7 +107,7 @@ std::string TenantTextOf(const Subject& subject) {
 // or hide a failure of this generation.
 bool MayReportProgress(const Subject& subject) {
   const JsonValue goal = subject.CurrentCondition(subject.goal());
-  return (goal.is_null() || TextAt(goal, "reason") == kNotYetReason) &&
+  return (goal.is_null() || TextAt(goal, "reason") == projections::kNotYetReason) &&
          TextAt(ConditionIn(subject.report, subject.goal()), "status") != "True";
 }
 
@@ -235,7 +235,8 @@ class Worker {
                        {"line", line}});
         },
         [&] {
-          RunResult running{kNotYetReason, "not yet: the command has been running since " + start};
+          RunResult running{projections::kNotYetReason,
+                            "not yet: the command has been running since " + start};
           if (MayReportProgress(subject) && CheckMayRun(subject).ok()) {
             SendReport(subject, running);
           }
@@ -247,9 +248,9 @@ class Worker {
 
   // Reports once why the command does not run yet. The result of an earlier run says more.
   absl::StatusOr<JobEnd> Wait(const Subject& subject, const std::string& why) {
-    RunResult result{kNotYetReason, "not yet: " + why};
+    RunResult result{projections::kNotYetReason, "not yet: " + why};
     const JsonValue stored = subject.CurrentCondition(subject.goal());
-    if (stored.is_null() || (TextAt(stored, "reason") == kNotYetReason &&
+    if (stored.is_null() || (TextAt(stored, "reason") == projections::kNotYetReason &&
                              TextAt(stored, "message") != result.message)) {
       RETURN_IF_ERROR(Report(subject, result));
     }
@@ -341,7 +342,7 @@ class Worker {
     if (!answer.ok()) {
       return absl::UnavailableError("the report failed: " + answer.error);
     }
-    const bool has_failed = !result.ok() && result.reason != kNotYetReason;
+    const bool has_failed = !result.ok() && result.reason != projections::kNotYetReason;
     LogAbout(subject, has_failed ? engine::Severity::kWarning : engine::Severity::kInfo,
              result.ok() ? "the command succeeded" : result.message);
     return absl::OkStatus();

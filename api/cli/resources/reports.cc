@@ -8,18 +8,18 @@
 #include "api/cli/report.h"
 #include "api/cli/resources/targets.h"
 #include "api/common/json_path.h"
-#include "api/common/not_yet.h"
 #include "api/common/quoting.h"
 #include "api/common/shortened.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "projections/statuses/not_yet.h"
 #include "schemas/text_mask.h"
 
 namespace api::cli::resources {
 namespace {
 
 bool IsNotYet(const JsonValue& condition) {
-  return TextAt(condition, "reason") == kNotYetReason;
+  return TextAt(condition, "reason") == projections::kNotYetReason;
 }
 
 }  // namespace

@@ -1,9 +1,9 @@
 #include "api/control/console/waiting.h"
 
-#include "api/common/not_yet.h"
 #include "projections/resources/lists.h"
 #include "projections/search/parser.h"
 #include "projections/statuses/aggregate.h"
+#include "projections/statuses/not_yet.h"
 
 namespace api {
 namespace {
@@ -23,7 +23,8 @@ std::optional<AdapterWait> WaitForAdapter(const projections::ResourceEntry& reso
       return std::nullopt;
     }
     const bool is_false = condition->status() == schemas::ConditionStatus::kFalse;
-    const bool is_not_yet = is_false && schemas::Text(condition->reason()) == kNotYetReason;
+    const bool is_not_yet =
+        is_false && schemas::Text(condition->reason()) == projections::kNotYetReason;
     if (type != goal && (type != projections::kHealth || !is_false)) {
       continue;
     }
