@@ -82,6 +82,12 @@ std::size_t BeginOfFlagValue(std::string_view line, std::size_t begin, std::size
   return line[begin] == '-' && value != end ? value : kNowhere;
 }
 
+// A member that is hidden already must not take the rest of its JSON with it.
+bool IsHiddenMember(std::string_view line, std::size_t end_of_name) {
+  const std::size_t value = EndOfMatch(line, end_of_name, Patterns().before_token);
+  return value != kNowhere && line.substr(value).starts_with(R"("***")");
+}
+
 void ForEachLine(std::string_view text, const auto& visit) {
   for (std::size_t begin = 0; begin < text.size();) {
     const std::size_t end = std::min(text.find('\n', begin), text.size());
@@ -203,7 +209,7 @@ void TextMask::FindAfterNames(std::string_view line, Spans& spans) {
     // `"$PWD"` uses a variable, and gives it no value.
     const bool is_use = CharacterBefore(line, begin) == '$' &&
                         !engine::Trim(line.substr(end, 2), kBlanks).starts_with('=');
-    if ((!is_sensitive && !is_paired_value) || is_use) {
+    if ((!is_sensitive && !is_paired_value) || is_use || IsHiddenMember(line, end)) {
       continue;
     }
     const bool is_password = is_paired_value || IsPasswordName(name);
@@ -227,8 +233,7 @@ std::size_t TextMask::FindToken(std::string_view line, std::size_t begin, std::s
                                 Spans& spans) {
   const std::size_t value =
       std::min(EndOfMatch(line, end, Patterns().before_token), BeginOfFlagValue(line, begin, end));
-  // A member that is hidden already must not take the rest of its JSON with it.
-  if (value >= line.size() || line.substr(value).starts_with(R"("***")")) {
+  if (value >= line.size()) {
     return end;
   }
   const char before = CharacterBefore(line, begin);

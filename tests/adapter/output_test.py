@@ -33,7 +33,7 @@ class OutputTest(unittest.TestCase):
         self.assertEqual(site.message(zone), "")
         self.assertEqual(self.logged(runner, zone, "stderr")[2:], ["pg://u:***@h done"])
         data, = self.logged(runner, zone, "stdout")
-        self.assertTrue(data.startswith('{"ip":7,"password"') and "hush" not in data, data)
+        self.assertEqual(data, '{"ip":7,"password":"***"}')
         self.assertIn('"action":"apply","name":"zone","tenant":"team=pay"', site.log(runner))
 
     def test_neither_the_log_nor_the_report_has_a_secret_that_the_script_can_know(self):
