@@ -150,8 +150,8 @@ class RelativesTest(unittest.TestCase):
         record = site.create("www", "Record", site.create("shop"))
         site.report_as("other", record, ip=1)
         certificate = self.certificate("tls", record)
-        script = r"""jq -r '"\(.resource.name) \(.targets.names[0].reports.other.data.ip)"' \
-                     >>runs"""
+        script = r"""jq -r '"\(.resource.name) \(.targets.names[0].reports.other.data.ip)"' |
+                     tee -a runs | jq -R '{copied: .}' """
         flags = "--backoff=1h", "--resync=1h", "--parallel=1"
 
         def stop(runner):
@@ -177,6 +177,7 @@ class RelativesTest(unittest.TestCase):
             site.report(self.certificate(name, record))
         self.assertEqual(site.lines("runs"), ["tls 1", "tls 2", "tls 3", "later 3", "last 3"])
         until(has_reported_after(4), "the successor follows the target too")
+        until(has_reported_after(5), "a change that cannot be an echo is not delayed")
 
     def test_two_adapters_that_answer_each_other_come_to_rest(self):
         site = self.site

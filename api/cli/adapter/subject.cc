@@ -1,5 +1,7 @@
 #include "api/cli/adapter/subject.h"
 
+#include <algorithm>
+
 #include <absl/strings/str_format.h>
 
 #include "api/common/json_path.h"
@@ -179,6 +181,14 @@ std::string Subject::DigestOfOtherData() const {
 
 bool Subject::HasNewData() const {
   return TextAt(report, "metadata.job_name") != DigestOfOtherData();
+}
+
+bool Subject::MayBeInLoop() const {
+  JsonObject beside;
+  AddData(id, other_reports, beside);
+  return !beside.empty() || std::ranges::any_of(relatives, [](const auto& relative) {
+    return !MapAt(relative.second.resource, "references").empty();
+  });
 }
 
 std::set<std::string> Subject::Ids() const {

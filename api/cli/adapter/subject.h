@@ -41,6 +41,8 @@ struct Subject {
   // adapter's report keeps it as the name of its job, so that any runner can tell what is new.
   std::string DigestOfOtherData() const;
   bool HasNewData() const;
+  // Says whether some of that data may come from a script that reads this adapter's data in turn.
+  bool MayBeInLoop() const;
   // Returns the ids of the resource and its relatives.
   std::set<std::string> Ids() const;
 

@@ -209,7 +209,7 @@ class Worker {
   // Two adapters that answer each other's new data with new data would never rest. So the pause
   // before such an answer doubles, until the resync comes first.
   void CountEcho(const Subject& subject, const JsonValue& data, Job& job) const {
-    if (subject.CurrentCondition(subject.goal()).is_null() ||
+    if (subject.CurrentCondition(subject.goal()).is_null() || !subject.MayBeInLoop() ||
         JsonEquals(MapAt(data, ""), MapAt(subject.report, "data"))) {
       job.echoes = 0;
     } else if (subject.HasNewData()) {
