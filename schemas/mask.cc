@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <iterator>
+#include <utility>
 
 #include "engine/base/guard.h"
 #include "engine/base/json/access.h"
@@ -41,9 +42,11 @@ class SecretFinder {
       return shown == engine::ViewOf(value) ? engine::JsonValue() : engine::JsonValue(shown);
     }
     engine::JsonObject mask;
+    bool follows_flag = false;
     ForEachPart(value, [&](std::string_view key, const engine::JsonValue& part) {
-      if (value.is_object() &&
-          GUARD_AGAINST("schemas.sensitive", IsSecretMember(value.get_object(), key, words_))) {
+      if (value.is_object()
+              ? GUARD_AGAINST("schemas.sensitive", IsSecretMember(value.get_object(), key, words_))
+              : std::exchange(follows_flag, IsSecretFlag(part)) && !follows_flag) {
         mask[key] = kHidden;
       } else if (engine::JsonValue inner = MaskOf(part, MaskAt(passwords, key)); !inner.is_null()) {
         mask[key] = std::move(inner);
@@ -67,6 +70,13 @@ class SecretFinder {
   }
 
  private:
+  // In a list of arguments, the next item is the value of such a flag.
+  bool IsSecretFlag(const engine::JsonValue& item) const {
+    const std::string_view text = item.is_string() ? engine::ViewOf(item) : "";
+    return text.starts_with('-') && text.find_first_of("= ") == std::string_view::npos &&
+           IsSensitive(text, words_);
+  }
+
   const SensitiveWords& words_;
   TextMask texts_;
 };

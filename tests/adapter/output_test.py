@@ -55,6 +55,26 @@ class OutputTest(unittest.TestCase):
         self.assertEqual(self.logged(runner, vault, "stderr")[:2], ["***", "***"])
         self.assertNotIn("hush", message + site.log(runner))
 
+    def test_neither_colours_nor_quoting_hide_a_secret_from_the_mask(self):
+        site = self.site
+        runner = site.runner(r"""printf 'token:\033[32m hush\033[0m\n' >&2
+            secret=$(jq -r .resource.spec.password)
+            bash -xc 'true "$0"' "$secret"
+            echo /login/it%27s%20a%2Fhush >&2
+            echo '{"client_secret": "hush"}' | jq -C .; false""", "--backoff=1h")
+        message = site.message(site.create("zone", password="it's a/hush"))
+        self.assertIn("+ true '***'\n/login/***", message)
+        self.assertNotIn("hush", message + site.log(runner))
+
+    def test_a_summary_has_the_error_that_follows_much_progress(self):
+        site = self.site
+        site.runner("seq -f 'step %g of the work' 200 >&2; echo over quota >&2; false",
+                    "--backoff=1h")
+        self.assertRegex(site.message(site.create("zone")), "^the command exited with 1: step ")
+        table = site.client([site.halo, "get", "zones", "--reports"])
+        table.wait(60)
+        self.assertIn("over quota", site.log(table))
+
     def test_the_log_of_a_run_is_bounded(self):
         site = self.site
         runner = site.runner("""case $(cat) in *many*) seq 5000;;

@@ -139,6 +139,7 @@ class ProcessesTest(unittest.TestCase):
         self.assertNotIn("hush", message + site.log(runner))
 
     def test_the_end_of_standard_error_does_not_begin_in_a_password(self):
-        self.site.runner("""printf 'password="a hush"\\n%01990d' 0 >&2; false""", "--backoff=1h")
+        self.site.runner("""printf 'password="a long\\nhush"\\n%01990d' 0 >&2; false""",
+                         "--backoff=1h")
         message = self.site.message(self.site.create("zone"))
         self.assertTrue(message.endswith("***\n" + "0" * 1990), message)

@@ -125,6 +125,11 @@ TEST(MaskedTextTest, HidesEachLineOfAKnownValue) {
   EXPECT_EQ(WithMask("true for 60 s", {"true", "60", ""}), "true for 60 s");
 }
 
+TEST(MaskedTextTest, HidesTheArgumentAfterASecretsFlag) {
+  EXPECT_EQ(MaskJson(R"(["--password","hush","-v","--token=hush","next"])", {"token"}),
+            R"(["--password","***","-v","--token=***","next"])");
+}
+
 // With quadratic work, these would outlast the limit of the test program.
 TEST(MaskedTextTest, ALongLineOfNearSecretsEnds) {
   for (const std::string part : {"://a:", "token=", "pwd='", "token=\"a\" ", "eyJ-", "curl "}) {

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <re2/re2.h>
-
 #include "api/cli/adapter/run_secrets.h"
 #include "api/cli/commands.h"
 #include "api/cli/terminal.h"
@@ -20,13 +18,6 @@ constexpr std::chrono::seconds kLongRunTime(5);
 constexpr std::size_t kMaxLoggedBytes = std::size_t{256} << 10;
 constexpr std::size_t kMaxLoggedLines = 2000;
 constexpr std::size_t kMaxLoggedLineBytes = 2000;
-
-// A colour between a secret's name and its value would hide the secret from the mask.
-std::string WithoutColours(std::string text) {
-  static const RE2 sequence(R"(\x1b\[[0-?]*[ -/]*[@-~])", RE2::Latin1);
-  RE2::GlobalReplace(&text, sequence, "");
-  return text;
-}
 
 // Splits one stream into lines.
 class StreamLog {
@@ -65,7 +56,7 @@ class StreamLog {
     for (std::size_t end = 0;
          lines_ <= kMaxLoggedLines && (end = text_.find('\n', done_)) != std::string::npos;
          done_ = end + 1) {
-      Pass(mask_.Line(PrintableLines(WithoutColours(text_.substr(done_, end - done_)))));
+      Pass(mask_.Line(PlainText(text_.substr(done_, end - done_))));
     }
   }
 

@@ -2,9 +2,11 @@
 
 #include <cstring>
 
+#include <re2/re2.h>
 #include <unistd.h>
 
 #include "api/cli/resources/resource_client.h"
+#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/spec_schema/passwords.h"
@@ -36,6 +38,12 @@ std::vector<std::string> RunSecrets::Of(const std::string& input, const ReadJson
   std::vector<std::string> secrets =
       schemas::SecretsIn(value, MaskFlags().words(), PasswordsWithin(value, read));
   secrets.insert(secrets.end(), of_environment.begin(), of_environment.end());
+  // A script may put a secret into a URL, and a shell's trace quotes it.
+  for (std::string secret : std::vector(secrets)) {
+    secrets.push_back(PercentEncode(secret, "-_.~"));
+    RE2::GlobalReplace(&secret, "'", R"('\\'')");
+    secrets.push_back(std::move(secret));
+  }
   return secrets;
 }
 
@@ -66,13 +74,20 @@ JsonValue RunSecrets::PasswordsWithin(const JsonValue& value, const ReadJson& re
   return mask;
 }
 
+std::string PlainText(std::string written) {
+  static const RE2 sequence(R"(\x1b\[[0-?]*[ -/]*[@-~])", RE2::Latin1);
+  RE2::GlobalReplace(&written, sequence, "");
+  return PrintableLines(written);
+}
+
 std::string MaskedOutput(const std::string& written, const std::vector<std::string>& secrets) {
+  const std::string plain = PlainText(written);
   const schemas::SensitiveWords words = MaskFlags().words();
-  const JsonParse json = ParseJson(written, JsonNumbers::kExact);
+  const JsonParse json = ParseJson(plain, JsonNumbers::kExact);
   return schemas::TextMask(words, secrets)
       .Text(json.value
                 ? CanonicalJson(schemas::Masked(*json.value, schemas::MaskOf(*json.value, words)))
-                : written);
+                : plain);
 }
 
 }  // namespace api::cli::adapter

@@ -35,6 +35,10 @@ class RunSecrets {
   std::map<std::string, KeptSchema> schemas_;  // The keys are kinds.
 };
 
+// Removes colours and control characters, which could separate a secret from its name or split it.
+// Thread-safe; never blocks.
+std::string PlainText(std::string written);
+
 // Hides the usual forms of secrets in a command's output, and the given ones. If the output is
 // JSON, it also hides the members that have sensitive names. Thread-safe; never blocks.
 std::string MaskedOutput(const std::string& written, const std::vector<std::string>& secrets);

@@ -79,14 +79,22 @@ struct Capture {
   Pipe pipe = {};
 };
 
+// Returns the last whole lines that a message has room for, or else the end of the last line.
+std::string LastLinesOf(const std::string& written) {
+  const std::string_view text = engine::Trim(written, " \t\r\n");
+  if (text.size() <= kReportedBytes) {
+    return std::string(text);
+  }
+  const std::string_view end = text.substr(text.size() - kReportedBytes - 1);
+  const std::size_t line_feed = end.find('\n');
+  return std::string(end.substr(line_feed == std::string_view::npos ? 1 : line_feed + 1));
+}
+
 // Returns the end of what a command wrote, for a message.
 std::string MaskedEndOf(const std::string& written, const std::vector<std::string>& secrets) {
-  const auto end_of = [](const std::string& text) {
-    return text.substr(text.size() - std::min(text.size(), kReportedBytes));
-  };
   const std::string masked =
-      MaskedOutput(GUARD("adapter.cut-password", false) ? end_of(written) : written, secrets);
-  return PrintableLines(engine::Trim(end_of(masked), " \t\r\n"));
+      MaskedOutput(GUARD("adapter.cut-password", false) ? LastLinesOf(written) : written, secrets);
+  return PrintableLines(LastLinesOf(masked));
 }
 
 std::vector<std::string> EnvironmentOf(const Invocation& invocation) {

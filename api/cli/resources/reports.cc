@@ -65,8 +65,9 @@ void PrintReports(const JsonArray& resources, const MaskFlags& mask, std::ostrea
     for (const JsonValue& report : ListAt(resource, "status.reports")) {
       JsonObject row = MapAt(report, "");
       row["name"] = FullName(resource) + TenantNote(TenancyAt(resource, "tenancy"), out);
-      row["failure"] = ShortenedToBytes(schemas::TextMask(words).Text(FailureIn(report, resource)),
-                                        kFailureBytes);
+      // A script's error comes after its progress.
+      const std::string failure = schemas::TextMask(words).Text(FailureIn(report, resource));
+      row["failure"] = ShortenedToBytes(failure.substr(failure.rfind('\n') + 1), kFailureBytes);
       const JsonValue data = MapAt(report, "data");
       row["data"] = CanonicalJson(schemas::Masked(data, schemas::MaskOf(data, words)));
       for (const JsonValue& condition : ListAt(report, "conditions")) {
