@@ -103,7 +103,6 @@ export async function AResourceIsEditedAndForceDeleted() {
   await tab.press('Edit…');
   await tab.sees('This browser would round a number', '.toast');
   await tab.page.reload();
-
   await forceDelete(server, tab, href);
 }
 

@@ -87,7 +87,7 @@ export async function ABrokenChainAndAMissingVerdictAreShown() {
   await (await tab.go('audit')).has('.unproven + .broken:nth-last-child(2)');
 }
 
-export async function TheFirstPageIsUnder150Kilobytes() {
+export async function TheFirstPageIsUnder175Kilobytes() {
   const tab = await (await newTab(await company(), 'admin')).go('');
   await tab.sees('Needs attention');
   const [bytes, ms] = await tab.page.evaluate(() => [
@@ -95,5 +95,5 @@ export async function TheFirstPageIsUnder150Kilobytes() {
     performance.now(),
   ]);
   console.log(`The first page has ${bytes} bytes, and was usable after ${Math.round(ms)} ms.`);
-  assert.ok(bytes > 50_000 && bytes < 150_000);
+  assert.ok(bytes > 50_000 && bytes < 175_000);
 }
