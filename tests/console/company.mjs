@@ -13,6 +13,7 @@ import {
   Server,
   as,
   bearer,
+  forManyTests,
   lane,
   listen,
   makeFolder,
@@ -220,16 +221,18 @@ class Company extends Server {
 }
 
 export const company = () =>
-  (lane.getStore().company ??= new Company(
-    '--data-dir=data',
-    '--policy-dir=policy',
-    '--portal-config=portal.json',
-    '--killswitch-key-file=kill.key',
-    '--gateway-token-file=gateway',
-    '--scim-token-sha256-file=scim',
-    '--audit-config=audit.json',
-    '--audit-signing-key-file=audit.key',
-  ).setUp());
+  (lane.getStore().company ??= forManyTests(() =>
+    new Company(
+      '--data-dir=data',
+      '--policy-dir=policy',
+      '--portal-config=portal.json',
+      '--killswitch-key-file=kill.key',
+      '--gateway-token-file=gateway',
+      '--scim-token-sha256-file=scim',
+      '--audit-config=audit.json',
+      '--audit-signing-key-file=audit.key',
+    ).setUp(),
+  ));
 
 /** Lists each page's address, the permission that it needs, and a text that it must show. */
 export const pagesOf = (server) => [

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 
 import { CLUSTERS } from './company.mjs';
-import { TOKEN, as, bearer } from './server.mjs';
+import { TOKEN, as, bearer, forManyTests } from './server.mjs';
 import { picture, serveTeams, visit } from './teams.mjs';
 
 const POLICY = `kind: Halos
@@ -16,7 +16,7 @@ identity:
 
 let shared;
 /** The tests share one server, and each has resources of its own. */
-const teams = async () => (await (shared ??= serveTeams(POLICY))).server;
+const teams = async () => (await (shared ??= forManyTests(() => serveTeams(POLICY)))).server;
 
 const create = (server, name, { spec = {}, path = CLUSTERS, kind = 'Cluster', by } = {}) =>
   server.call(path, { kind, name, spec, tenancy: { team: 'pay' } }, by);

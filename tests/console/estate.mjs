@@ -1,6 +1,6 @@
 // A server with many resources of two teams, in every state. Tests share it, so they only read.
 
-import { TOKEN, bearer } from './server.mjs';
+import { TOKEN, bearer, forManyTests } from './server.mjs';
 import { serveTeams } from './teams.mjs';
 
 export const API = '/api/hyperfleet/v1';
@@ -98,7 +98,7 @@ async function fill(size) {
 }
 
 const filled = {};
-export const estate = (size = 400) => (filled[size] ??= fill(size));
+export const estate = (size = 400) => (filled[size] ??= forManyTests(() => fill(size)));
 
 /** Returns the items of all pages of a list of the resource API. */
 export async function readAll(server, path, params, headers) {

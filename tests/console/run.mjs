@@ -26,12 +26,13 @@ const failures = [];
 async function outcomeOf(test) {
   if (!executablePath && !test.needsNoBrowser) return 'skipped';
   if (!existsSync(`${process.env.PACKAGES}/node_modules`)) return 'skipped';
-  Object.assign(lane.getStore(), { contexts: [], problems: [] });
+  Object.assign(lane.getStore(), { servers: [], contexts: [], problems: [] });
   const problems = await test().then(
     () => [],
     (error) => [error.stack],
   );
   problems.push(...(await closeTabs()));
+  await Promise.all(lane.getStore().servers.map((server) => server.kill()));
   failures.push(...problems);
   return problems.length ? 'failure' : 'passed';
 }

@@ -12,8 +12,10 @@ import { connect, createServer as createTcpServer } from 'node:net';
 import { text } from 'node:stream/consumers';
 
 export const packages = createRequire(`${process.env.PACKAGES}/`);
-/** Tests run in lanes. Each lane has its own `company`, browser `contexts` and `problems`. */
+/** Tests run in lanes. A lane has a `company`, and `servers`, `contexts` and `problems`. */
 export const lane = new AsyncLocalStorage();
+/** A server ends with the test that has made it, unless it is made within `make`. */
+export const forManyTests = (make) => lane.run({ ...lane.getStore(), servers: [] }, make);
 export const TOKEN = randomBytes(32).toString('hex');
 export const FLEET_TOKEN = randomBytes(32).toString('hex');
 export const SESSION_KEY = randomBytes(32).toString('hex');
@@ -53,7 +55,7 @@ export function start(command, ready, options) {
 }
 
 async function stop(child, signal) {
-  if (child.kill(signal)) await once(child, 'exit');
+  if (child?.kill(signal)) await once(child, 'exit');
 }
 
 export async function stopAll() {
@@ -108,6 +110,7 @@ export class Server {
 
   constructor(...flags) {
     this.flags = flags;
+    lane.getStore()?.servers?.push(this);
   }
 
   /** A second start uses the first one's port. */
