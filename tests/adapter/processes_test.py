@@ -90,7 +90,7 @@ class ProcessesTest(unittest.TestCase):
         said = '{"error":"no quota","token":"***"}'
         self.assertEqual(site.message(site.create("one")), f"the command exited with 2: {said}")
         self.assertEqual(site.message(site.create("both")),
-                         f"the command exited with 2: a warning\nstandard output: {said}")
+                         f"the command exited with 2: {said}\nstandard error: a warning")
 
     def test_a_script_that_cannot_start_is_explained(self):
         site, script = self.site, self.site.root / "script"

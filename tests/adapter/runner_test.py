@@ -23,7 +23,7 @@ FAILURES = {
     "floods": ("yes", "over 512 KiB to standard output"),
     "shouts": ("yes >&2", "over 16 MiB to standard error"),
     "chats": ("echo a notice >&2; echo CREATE DATABASE",
-              "not a JSON object .*: a notice\nstandard output: CREATE DATABASE$"),
+              "not a JSON object .*: CREATE DATABASE\nstandard error: a notice$"),
     "lists": ("echo []", r"not a JSON object: \[\]$"),
     "nests": ("echo '" + '{"a":' * 62 + "1" + "}" * 62 + "'", 'nested too deeply: {"a"'),
 }

@@ -307,11 +307,12 @@ void RunResult::Fail(const char* why, std::string what) {
   message = std::move(what);
   const std::string end_of_errors = MaskedEndOf(errors, secrets);
   const std::string end_of_output = MaskedEndOf(output, secrets);
-  if (!end_of_errors.empty()) {
-    message += ": " + end_of_errors;
-  }
   if (!end_of_output.empty()) {
-    message += (end_of_errors.empty() ? ": " : "\nstandard output: ") + end_of_output;
+    message += ": " + end_of_output;
+  }
+  // Summaries show the last line.
+  if (!end_of_errors.empty()) {
+    message += (end_of_output.empty() ? ": " : "\nstandard error: ") + end_of_errors;
   }
 }
 
