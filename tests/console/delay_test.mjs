@@ -65,7 +65,7 @@ export async function aWaitingDeletionIsShownAndTakenBack() {
   await send('PATCH', href, { spec: { size: 30 } });
   await tab.loses('Deletion postponed', '.tl li:first-child');
   await tab.press('Undo from here…', tab.page.locator('.tl li').first());
-  await tab.sees('orders is reverted, and will be deleted after its delay', 'dialog');
+  await tab.sees('orders will be reverted, and will be deleted after its delay', 'dialog');
   await tab.keys('Escape');
   await tab.press('Delete now…');
   await tab.answer({ Reason: 'It is dear.', 'Type orders': 'orders' }, 'Delete the database now');

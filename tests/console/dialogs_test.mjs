@@ -45,10 +45,10 @@ export async function AnUndoCountsAndListsAllAndWantsItsDeletionsTyped() {
   await tab.press('Undo from here…', tab.page.locator('.tl li').first());
   await tab.has('#effects');
   assert.deepEqual((await tab.texts('#effects b')).sort(), [
-    '1 resource is left out for a conflict.',
-    '1 resource is restored.',
-    '21 resources are reverted.',
-    '25 resources are deleted.',
+    '1 resource will be left out for a conflict.',
+    '1 resource will be restored.',
+    '21 resources will be reverted.',
+    '25 resources will be deleted.',
   ]);
   const lines = [];
   for (const place of ['1 to 20', '21 to 40', '41 to 48']) {
@@ -58,7 +58,8 @@ export async function AnUndoCountsAndListsAllAndWantsItsDeletionsTyped() {
     if (lines.length < 48) await tab.press('Next');
   }
   assert.equal(new Set(lines).size, 48);
-  assert.ok(lines.slice(0, 25).every((line) => /new-.* is deleted/.test(line)));
+  assert.match(lines.at(-1), /stays: root changed it at \d+ \w+ \d{4}, \d\d:\d\d:\d\d \S+\.$/);
+  assert.ok(lines.slice(0, 25).every((line) => /new-.* will be deleted/.test(line)));
 
   await tab.fill('Reason', 'The script was wrong.');
   await tab.press('Undo 47 changes');

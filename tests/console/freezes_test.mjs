@@ -17,11 +17,13 @@ export async function AnAdminFreezesAndLiftsOnlyTheFreezeThatWasShown() {
   const operator = await open(tab.server, 'operator', 'rollouts');
   const incident = async () => (await tab.server.call('freeze')).incident;
   tab.expected = /412/;
-  await tab.press('Freeze changes…');
+  await tab.press('Freeze rollouts…');
+  await tab.sees(/Freeze rollouts and experiments\?.*Resources and kinds can still/, 'dialog');
   await tab.assertLooksRight('freeze');
-  await tab.answer({ Reason: MARKUP }, 'Freeze changes');
+  await tab.answer({ Reason: MARKUP }, 'Freeze rollouts');
   assert.equal((await incident()).by, 'admin@example.com');
   await operator.sees(MARKUP, '.say');
+  await operator.sees('and so do changes to resources', '.say');
   assert.deepEqual(await operator.texts('main .btn'), []);
 
   await (await tab.go(ROLLOUT)).press('Lift the freeze…');
@@ -40,7 +42,7 @@ export async function AnAdminFreezesAndLiftsOnlyTheFreezeThatWasShown() {
   await tab.press('Lift the freeze…');
   await tab.answer({ Reason: 'It is back.' }, 'Lift the freeze');
   assert.equal(await incident(), null);
-  await operator.loses('Changes are frozen.');
+  await operator.loses('Rollouts and experiments are frozen.');
 }
 
 export async function AStepGetsItsQuorumOnlyForWhatWasShown() {

@@ -112,7 +112,7 @@ export async function AFreezeShowsABannerWhileItHolds() {
   const freeze = '{name: long, reason: The audit runs, start: 2020-01-01, end: 2999-01-01}';
   try {
     writeFileSync(file, `${before}\ngovernance: {freezes: [${freeze}]}\n`);
-    await tab.sees('Changes are frozen.');
+    await tab.sees('Rollouts and experiments are frozen.');
     await tab.sees('The audit runs');
   } finally {
     writeFileSync(file, before);

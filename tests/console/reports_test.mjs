@@ -1,14 +1,17 @@
 // What a script under the real runner says reaches an open page.
 
+import assert from 'node:assert/strict';
+
 import { open } from './browser.mjs';
 import { MARKUP } from './company.mjs';
 import { runAdapter } from './runner.mjs';
 import { Server } from './server.mjs';
+import { picture } from './teams.mjs';
 
 const SCRIPT = `[ "$HALO_ACTION" = delete ] && exit
 case $input in
-  *'"size":"large"'*) echo 'The quota is used up. ${MARKUP}' >&2; exit 1 ;;
-  *'"size":"medium"'*) echo 'The disk is being made.' >&2; exit 75 ;;
+  *'"size":"large"'*) seq -f 'step %g' 40 >&2; echo 'The quota is used up. ${MARKUP}' >&2; exit 1 ;;
+  *'"size":"medium"'*) seq -f 'step %g' 3 >&2; echo 'The disk is being made.' >&2; exit 75 ;;
 esac
 echo '{"host": "db.example.com"}'`;
 
@@ -25,9 +28,15 @@ export async function APageFollowsAScriptFromFailureToTeardown() {
   const resize = (size) => server.call(href, { spec: { size } }, undefined, 'PATCH');
   const tab = await open(server, undefined, `resources/${id}`);
   const runner = await runAdapter(server, 'postgres', kind, SCRIPT);
-  await tab.sees(/Failed in postgres.*The quota is used up\. <img/is, '.head');
+  await tab.sees(/Failed in postgres\. The quota is used up\. <img/is, '.head');
+  await tab.sees('The quota is used up', 'tr:has-text("PostgresSuccessful")');
+  assert.equal((await tab.texts('main'))[0].match(/step 39/g).length, 1);
+  await tab.sees(/step 39.*The quota is used up/s, 'tr:has-text("failed")');
+  await picture(tab, 'long-failure');
+  await (await tab.go('')).sees('orders failed in postgres. The quota is used up.');
+  await tab.go(`resources/${id}`);
   await resize('medium');
-  await tab.sees(/Waiting for postgres.*The disk is being made/s, '.head');
+  await tab.sees(/Waiting for postgres\. The disk is being made/s, '.head');
   await resize('small');
   await tab.sees('Reconciled', '.head');
   await tab.sees('db.example.com');

@@ -13,7 +13,7 @@ const BUTTONS = {
   audit: ['Copy head', 'Copy signed head', 'Export CSV…'],
   admin: [
     'Propose a change…',
-    'Freeze changes…',
+    'Freeze rollouts…',
     'Revoke…',
     'End sessions…',
     'Revoke credentials…',
@@ -23,6 +23,8 @@ const BUTTONS = {
     'Create node pool…',
     'Delete…',
     'Edit…',
+    'Pause…',
+    'Run again…',
     'Show',
     'Open',
     'Next',

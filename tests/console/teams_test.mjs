@@ -65,7 +65,7 @@ export async function AnEditorChangesHerResourcesAndTakesThatBack() {
   await picture(tab, 'member-search');
   await tab.keys('Enter');
   await tab.press('Undo from here…', tab.page.locator('.tl li').first());
-  await tab.sees('The cluster stray (team=pay) is deleted.', 'dialog');
+  await tab.sees('The cluster stray (team=pay) will be deleted.', 'dialog');
   await picture(tab, 'member-undo');
   await tab.answer({ Reason: 'It was wrong.', 'to confirm': 'delete 1' }, 'Undo 2 changes');
   await tab.sees('spec.size 2 → 1');
@@ -93,7 +93,7 @@ export async function AnEditorChangesHerResourcesAndTakesThatBack() {
   for (const [address, text] of [
     ['kiosk', 'You have no devices.'],
     ['debug', 'paula@example.com'],
-    ['audit', 'This page needs the role'],
+    ['audit', /This page needs the role auditor.*Ask an administrator for the role/],
     ['resources?as_of=1', 'Earlier states need the role admin.'],
     ['resources?tenant=team=web', 'team=web is not one of your tenants.'],
     ['resources?tenant=größe', 'größe is not one of your tenants.'],

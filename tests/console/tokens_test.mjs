@@ -3,7 +3,9 @@
 import assert from 'node:assert/strict';
 
 import { open } from './browser.mjs';
+import { CLUSTERS } from './company.mjs';
 import { Server, bearer } from './server.mjs';
+import { picture } from './teams.mjs';
 
 export async function ATokenIsShownOnceAndRevokedWithAReason() {
   const tab = await open(new Server('--memory').start(), null, 'tokens', {
@@ -48,4 +50,26 @@ export async function ATokenIsShownOnceAndRevokedWithAReason() {
   await assert.rejects(server.call('me', undefined, bearer(token)), /is revoked/);
   await tab.press('Active 1');
   await tab.loses('dns-adapter');
+}
+
+export async function APhoneTellsTwoTokensOfOneNameApart() {
+  const server = await new Server('--memory').start();
+  const create = () => server.call('service-tokens', { name: 'db', role: 'editor' });
+  const [{ token, serviceToken: old }] = [await create(), await create()];
+  await server.call(CLUSTERS, { kind: 'Cluster', name: 'prod', spec: {} }, bearer(token));
+  const tab = await open(server, null, 'tokens', { viewport: { width: 375, height: 800 } });
+  const overhang = await tab.button('Revoke…', tab.row(old.id)).evaluate((button) => {
+    const label = document.createRange();
+    label.selectNodeContents(button);
+    return label.getBoundingClientRect().right - button.closest('table').getBoundingClientRect().right;
+  });
+  assert.ok(overhang <= 0, `The label sticks out by ${overhang} pixels.`);
+  await picture(tab, 'tokens-phone');
+  await tab.press('Revoke…', tab.row(old.id));
+  await tab.sees(old.id, 'dialog');
+  await tab.has(`dialog time[datetime="${new Date(old.createdAt).toISOString()}"]`);
+  await picture(tab, 'revoke-phone');
+  await tab.press('Keep it');
+  await (await tab.go('audit')).sees(new RegExp(`^dbtoken ${old.id.slice(0, 6)}$`), 'td');
+  await picture(tab, 'audit-phone');
 }

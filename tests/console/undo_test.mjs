@@ -50,8 +50,8 @@ export async function eachMistakeIsPreviewedAndTakenBack() {
   await server.call(CLUSTERS, { kind: 'Cluster', name: 'stray', spec: {} });
   await tab.sees('spec.size 1 → 9');
   await tab.press('Undo from here…', tab.page.locator('.tl li').first());
-  await tab.sees(/The cluster prod is reverted.spec.size 9 → 1/, 'dialog');
-  await tab.sees('The cluster stray is deleted.', 'dialog');
+  await tab.sees(/The cluster prod will be reverted.spec.size 9 → 1/, 'dialog');
+  await tab.sees('The cluster stray will be deleted.', 'dialog');
   await tab.answer(
     { Reason: 'The script was wrong.', 'Type delete 1': 'delete 1' },
     'Undo 2 changes',

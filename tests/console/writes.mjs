@@ -16,6 +16,8 @@ const OUTDATED = 'Nothing was done';
 const put = (server, path, body) => server.call(path, body, undefined, 'PUT');
 const resize = (server, { href }) => server.call(href, { spec: { size: 9 } }, undefined, 'PATCH');
 const remove = (server, { href }) => server.call(href, undefined, undefined, 'DELETE');
+const pause = (server, { href }) =>
+  server.call(href, { labels: { 'halo/paused': 'true' } }, undefined, 'PATCH');
 const freeze = (server, frozen) => server.call('freeze', { frozen, reason: 'It is another.' });
 const deny = (server, { id }) => server.call(`requests/${id}/deny`, {});
 const flip = (server, verb) => server.call(`toggles/web-search/${verb}`, { reason: 'It is new.' });
@@ -245,10 +247,10 @@ export const BUTTONS = {
       says: OUTDATED,
     },
     {
-      label: 'Freeze changes…',
+      label: 'Freeze rollouts…',
       isFreeze: true,
       setUp: freezePage(false),
-      steps: () => [[reason, 'Freeze changes']],
+      steps: () => [[reason, 'Freeze rollouts']],
       meanwhile: (server) => freeze(server, true),
       says: 'Somebody else has already frozen',
       harmless: true,
@@ -346,6 +348,17 @@ export const BUTTONS = {
       says: 'Nothing was saved',
     },
   ],
+  'shared/resource_pause.js': [
+    ['Pause…', 'Pause the cluster', cluster()],
+    ['Resume…', 'Resume the cluster', cluster(pause)],
+    ['Run again…', 'Run them again', cluster()],
+  ].map(([label, confirm, setUp]) => ({
+    label,
+    setUp,
+    steps: () => [[reason, confirm]],
+    meanwhile: resize,
+    says: OUTDATED,
+  })),
   'shared/resource_undo.js': [
     {
       label: 'Revert…',
@@ -413,6 +426,7 @@ export const WRITING_CALLS = {
   'shared/resource_actions.js': 1,
   'shared/resource_deletion.js': 3,
   'shared/resource_edit.js': 1,
+  'shared/resource_pause.js': 1,
   'shared/resource_undo.js': 2,
   'shared/revocations.js': 1,
   'shared/sessions.js': 1,

@@ -110,7 +110,7 @@ async function answer(tab, steps, click) {
 /** The banner of a freeze goes while the pointer is on the button, which would move any page up. */
 async function aimWhileThePageChanges(tab, button) {
   await freeze(tab, true);
-  await tab.sees('Changes are frozen.');
+  await tab.sees('Rollouts and experiments are frozen.');
   await button.hover();
   const { y } = await button.boundingBox();
   await freeze(tab, false);

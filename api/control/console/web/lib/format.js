@@ -28,6 +28,8 @@ export const sum = (values) => values.reduce((a, b) => a + b, 0);
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 /** @param {string} text */
 export const sentence = (text) => capital(text).replace(/[^.?]$/, '$&.');
+/** A script prints its progress first and its error last. */
+export const lastLine = (text = '') => text.trimEnd().split('\n').at(-1);
 
 /** Names the first few items and counts the rest. @param {string[]} items */
 export const some = (items = [], most = 8) =>

@@ -47,6 +47,15 @@ function target({ action, target: id = '', details }) {
   return hasPage ? named(`${subject}s`, id) : id;
 }
 
+/**
+ * The actors of all tokens begin alike, and a narrow column would show only that beginning.
+ * @param {Api['AuditEntry']} entry
+ */
+function actorCell({ actor }) {
+  const [, name, id] = /^service-account:(.+):([\da-f]{16})$/.exec(actor) ?? [];
+  return name ? [name, note('token ', digest(id))] : actor;
+}
+
 /** These entries have only a hash of the person, so words say what happened. */
 const ERASURE_STEPS = new Map([
   ['subject.erase.preview', 'A dry run of an erasure. '],
@@ -104,7 +113,7 @@ const chainTable = (entries, open, broken, tx) =>
             date(at) !== date(new Date().toISOString()) && note(time(at, date)),
           ),
       },
-      { title: 'Actor', look: 'cut', cell: (row) => row.actor },
+      { title: 'Actor', look: 'cut', cell: actorCell },
       {
         title: 'Action',
         look: 'word',

@@ -4,7 +4,7 @@
 import { href } from '../lib/address.js';
 import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { capital, count, fullName, grantText, number, share } from '../lib/format.js';
+import { capital, count, fullName, grantText, lastLine, number, share } from '../lib/format.js';
 import { state } from '../lib/state.js';
 import { loadOwners, pathOf } from '../shared/resource_owners.js';
 import {
@@ -40,7 +40,7 @@ export const failedResources = ({ all, failed: { items, matched }, owners }) => 
     const wait = item.waitsFor.find((one) => one.state === 'failed');
     return task(
       'bad',
-      [`${name} failed in ${wait?.adapter}. `, quote(wait?.message)],
+      [`${name} failed in ${wait?.adapter}. `, quote(lastLine(wait?.message))],
       link(href('resources', resource.id), 'Open resource'),
       wait?.failedAt,
     );

@@ -3,7 +3,7 @@
 import { href } from '../lib/address.js';
 import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { fullName } from '../lib/format.js';
+import { fullName, lastLine } from '../lib/format.js';
 import { may } from '../lib/state.js';
 import { reportData } from '../shared/report_data.js';
 import { createChildButton } from '../shared/resource_actions.js';
@@ -25,13 +25,14 @@ import {
   timePicker,
   whyRefused,
 } from '../shared/resource_past.js';
+import { pauseButtons } from '../shared/resource_pause.js';
 import { loadTree } from '../shared/resource_tree.js';
 import { treePart } from '../shared/resource_tree_view.js';
 import { cancelDeletionButton, restoreButton, revertButton } from '../shared/resource_undo.js';
 import { isNotYet, progressOf, waitsInReports } from '../shared/resource_waits.js';
 import { PROGRESS, RESOURCE, read } from '../shared/resources.js';
 import { maskOf, maskedJson, messageNote } from '../shared/secrets.js';
-import { columns, empty, head, part, soft, status, time, under } from '../ui/parts.js';
+import { columns, empty, head, note, part, soft, status, time, under } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
 export const lists = ['resources', 'kinds'];
@@ -53,6 +54,7 @@ function adapters(required, reports, waits) {
       { title: 'Adapter', cell: ({ name }) => name },
       {
         title: 'State',
+        look: 'prose',
         cell: ({ name, wait }) =>
           required.includes(name)
             ? [status(...PROGRESS[progressOf(wait)]), wait && messageNote(wait)]
@@ -65,12 +67,24 @@ function adapters(required, reports, waits) {
   );
 }
 
-/** @param {Condition[]} all */
-const conditions = (all = []) =>
+/**
+ * A message of several lines is whole only where it first appears.
+ * @param {Condition} condition @param {{message?: string}[]} all They are in the page's order.
+ */
+function conditionNote(condition, all) {
+  const { message } = condition;
+  const first = all.find((one) => one.message === message);
+  return first !== condition && message?.includes('\n')
+    ? note(lastLine(message))
+    : messageNote(condition);
+}
+
+/** @param {Api['AdapterWait'][]} waits @param {Condition[]} all */
+const conditions = (waits, all = []) =>
   table(
     all,
     [
-      { title: 'Condition', cell: (row) => [row.type, messageNote(row)] },
+      { title: 'Condition', cell: (row) => [row.type, conditionNote(row, [...waits, ...all])] },
       {
         title: 'Status',
         look: 'word',
@@ -109,7 +123,7 @@ const body = ({ resource, reports, waits, tree }, kinds, history, { point, first
       part('Adapters', null, adapters(requiredOf(kinds, resource), reports, waits)),
       treePart(tree, point),
       reports.map(reportData),
-      part('Conditions', null, conditions(resource.status?.conditions)),
+      part('Conditions', null, conditions(waits, resource.status?.conditions)),
       part('Spec', null, maskedJson(resource.spec, maskOf(resource, 'spec'))),
     ],
     [resourceFacts(resource, tree.owners, point), history],
@@ -199,6 +213,7 @@ export async function load({ id, query }) {
     loadTree({ ...resource, waits }, kinds),
   ]);
   const children = kinds.filter(({ parent }) => parent === resource.kind);
+  const hasAdapters = requiredOf(kinds, resource).length > 0 || reports.length > 0;
   return () => [
     head(
       titleWithOwners(tree),
@@ -208,6 +223,7 @@ export async function load({ id, query }) {
         : [
             resource.delete_after && cancelDeletionButton(detail),
             editButton(resource),
+            ...pauseButtons(resource, detail.etag, hasAdapters),
             ...children.map((kind) => createChildButton(kind, kinds, resource)),
             ...deleteButtons(resource, detail),
           ],

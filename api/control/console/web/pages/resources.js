@@ -4,7 +4,7 @@
 import { here, href } from '../lib/address.js';
 import { get, statusOf } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { capital, count, grantText, number, some } from '../lib/format.js';
+import { capital, count, grantText, lastLine, number, some } from '../lib/format.js';
 import { may, state } from '../lib/state.js';
 import { offeredKinds, openingKind } from '../shared/kind_choice.js';
 import { createButton } from '../shared/resource_actions.js';
@@ -35,7 +35,7 @@ import {
 } from '../shared/resource_scope.js';
 import { revertButton } from '../shared/resource_undo.js';
 import { progressOf } from '../shared/resource_waits.js';
-import { PROGRESS, kindName, pluralName, resourceState } from '../shared/resources.js';
+import { PROGRESS, isPaused, kindName, pluralName, resourceState } from '../shared/resources.js';
 import { loadTenants, mayChoose, storedNote, tenantChoice, tenantNote } from '../shared/tenants.js';
 import { chip, filters, noMatch, tabs, textFilter } from '../ui/filters.js';
 import { paged } from '../ui/paging.js';
@@ -76,7 +76,7 @@ function waitNotes({ waits }, hasMatrix) {
   const adapters = waits.map((one) => one.adapter);
   return [
     h(hasMatrix ? 'span.thin' : 'span', note(some(adapters, 2))),
-    message && h('small.line.brief', quote(message)),
+    message && h('small.line.brief', quote(lastLine(message))),
   ];
 }
 
@@ -118,7 +118,7 @@ function matrix(rows, owners, kind, { show, sort = 'name', as_of: point }) {
           cell: (row) => [
             status(...resourceState(row, row.waits, Boolean(point))),
             deletionNote(row),
-            waitNotes(row, adapters.length > 0),
+            !isPaused(row) && waitNotes(row, adapters.length > 0),
           ],
         },
         ...adapters.map(({ name }) => ({

@@ -10,6 +10,7 @@ import { chip, filters, matches, noMatch, sortedBy, textFilter } from '../ui/fil
 import { pageThrough, paged } from '../ui/paging.js';
 import { empty, field, head, note, quote, status, time } from '../ui/parts.js';
 import { table } from '../ui/table.js';
+import { dateAndClock } from '../ui/time_input.js';
 import { toast } from '../ui/toast.js';
 
 /** @typedef {Api['ServiceToken']} Token */
@@ -134,10 +135,11 @@ const limitsOf = ({ adapter, tenant, kinds }) =>
   [adapter && `as ${adapter}`, tenantText(tenant), some(kinds)].filter(Boolean).join(' · ');
 
 /** @param {Token} token */
-const askRevocation = ({ id, name }) =>
+const askRevocation = ({ id, name, createdAt }) =>
   ask({
     title: `Revoke the token of ${name}?`,
     effects: [
+      ['off', ['Its id is ', h('code', id), ', and it was created on ', time(createdAt, dateAndClock), '.']],
       ['kill', 'Every replica refuses it from the next request on, and its watches end.'],
       ['warn', 'This cannot be undone.'],
     ],
@@ -191,7 +193,7 @@ const COLUMNS = [
     look: 'num',
     cell: (token) =>
       stateOf(token) === 'active' &&
-      action('Revoke…', () => askRevocation(token), { look: 'bad', of: token.name }),
+      action('Revoke…', () => askRevocation(token), { look: 'bad', of: `${token.name} ${token.id}` }),
   },
 ];
 

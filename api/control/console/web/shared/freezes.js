@@ -9,19 +9,20 @@ import { toast } from '../ui/toast.js';
 
 const askFreeze = () =>
   ask({
-    title: 'Freeze all changes?',
+    title: 'Freeze rollouts and experiments?',
     effects: [
       ['warn', 'No rollout advances, and nobody can propose to start or end an experiment.'],
       ['ok', 'Kills, pauses and rollbacks still work.'],
+      ['ok', 'Resources and kinds can still be changed, and adapters keep working.'],
       ['busy', 'The freeze holds in all rings until an admin lifts it.'],
     ],
     reason: 'Shown with the freeze',
     cancel: 'Cancel',
-    confirm: 'Freeze changes',
+    confirm: 'Freeze rollouts',
     danger: true,
     async run({ reason }) {
       const { changed } = await post('freeze', { seen: UNVERSIONED }, { frozen: true, reason });
-      toast(changed ? 'Changes are frozen.' : 'Somebody else has already frozen changes.');
+      toast(changed ? 'Rollouts and experiments are frozen.' : 'Somebody else has already frozen them.');
     },
   });
 
@@ -52,5 +53,5 @@ export function freezeButton(freezes) {
   const incident = freezes?.incident;
   return incident
     ? action('Lift the freeze…', () => askLift(incident))
-    : may('admin') && action('Freeze changes…', askFreeze, { look: 'bad' });
+    : may('admin') && action('Freeze rollouts…', askFreeze, { look: 'bad' });
 }

@@ -6,11 +6,11 @@ import { fullName, some } from '../lib/format.js';
 import { may } from '../lib/state.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
-import { note, quote, say, status, time } from '../ui/parts.js';
+import { note, quote, say, status, time, withCommands } from '../ui/parts.js';
 import { toast } from '../ui/toast.js';
 import { readChildren } from './resource_children.js';
 import { changedSince } from './resource_versions.js';
-import { WHO_SEES_IT, bodyOf, deletionTime, kindName } from './resources.js';
+import { WHO_SEES_IT, bodyOf, deletionTime, isPaused, kindName } from './resources.js';
 import { mayEdit } from './tenants.js';
 
 /** @param {string[]} children @returns {Status[]} */
@@ -43,17 +43,26 @@ async function checkChildren(resource, shown) {
   throw new ApiError(now || 'It owns nothing any more', new Response(null, { status: 412 }));
 }
 
+/** @param {Resource} resource */
+const explainPause = (resource) =>
+  ask({
+    title: `Resume ${fullName(resource)} first`,
+    effects: [['warn', 'It is paused, and Halo does not delete a paused resource.']],
+    cancel: 'Close',
+  });
+
 /**
  * A dry run tells the delay, which also depends on other resources.
  * @param {Resource} resource @param {string} etag @param {true} [now]
  */
 async function askDelete(resource, etag, now) {
+  if (isPaused(resource)) return explainPause(resource);
   const { id, name, kind, tenancy, href: path } = resource;
   /** @type {Resource} */
   const planned = await bodyOf(await send('DELETE', path, { now, dryRun: 'All' }));
   const children = await readChildren(resource);
   const when = now ? ' now' : '';
-  ask({
+  return ask({
     title: `Delete ${fullName({ name, tenancy })}${when}?`,
     effects: teardown(planned, children),
     reason: WHO_SEES_IT,
@@ -101,7 +110,7 @@ export function deletionNotice(resource) {
   const { delete_after: after, delete_requested_by: by, delete_refusal: refusal } = resource;
   if (!after) return null;
   const asked = [h('bdi', by), ' asked to delete it.'];
-  if (refusal) return say('bad', 'Halo cannot delete it yet.', asked, note(quote(refusal)));
+  if (refusal) return say('bad', 'Halo cannot delete it yet.', asked, note(quote(withCommands(refusal))));
   return say(
     'warn',
     ['It will be deleted after ', deletionTime(resource), '.'],

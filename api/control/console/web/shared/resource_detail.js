@@ -2,14 +2,14 @@
 
 import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { fullName, some } from '../lib/format.js';
+import { fullName, lastLine, some } from '../lib/format.js';
 import { may } from '../lib/state.js';
 import { loadPaged, paged } from '../ui/paging.js';
-import { facts, named, note, quote, status, time, timeline } from '../ui/parts.js';
+import { facts, named, note, quote, status, time, timeline, withCommands } from '../ui/parts.js';
 import { differences } from './resource_differences.js';
 import { ownerLinks } from './resource_owners.js';
 import { revisionActions } from './resource_undo.js';
-import { RESOURCE, conditionOf, deletionTime, read, resourceState } from './resources.js';
+import { RESOURCE, conditionOf, deletionTime, isPaused, read, resourceState } from './resources.js';
 import { maskAt, maskOf, maskedText } from './secrets.js';
 import { tenantOf } from './tenants.js';
 
@@ -48,13 +48,14 @@ export async function loadResource(id) {
 export function standing({ resource, waits }, isPast = false) {
   if (!resource) return status('off', 'Removed');
   const [state, word] = resourceState(resource, waits, isPast);
+  if (isPaused(resource)) return status(state, `${word}. No runner starts a script for it.`);
   const failed = waits.find((wait) => wait.state === 'failed');
-  if (failed) return status(state, `Failed in ${failed.adapter}. `, quote(failed.message));
+  if (failed) return status(state, `Failed in ${failed.adapter}. `, quote(lastLine(failed.message)));
   const adapters = some(waits.map(({ adapter }) => adapter));
   const notYet = waits.find((wait) => wait.notYet);
   if (notYet) {
     const verb = resource.deleted_time ? 'Deleting, waiting' : 'Waiting';
-    return status(state, `${verb} for ${adapters}. `, quote(notYet.message));
+    return status(state, `${verb} for ${adapters}. `, quote(lastLine(notYet.message)));
   }
   return status(state, word, adapters && `, waiting for ${adapters}`);
 }
@@ -89,7 +90,7 @@ function deed({ action, restored, removal, reverted_to: generation, deletion, re
 
 /** @param {Resource} resource */
 const deletionOutlook = (resource) =>
-  h('div', quote(resource.delete_refusal) || ['Due after ', deletionTime(resource)]);
+  h('div', quote(withCommands(resource.delete_refusal)) || ['Due after ', deletionTime(resource)]);
 
 /** Scheduling or cancelling a deletion keeps the generation. @param {Resource} one */
 const versionOf = (one) =>

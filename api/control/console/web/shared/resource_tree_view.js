@@ -2,7 +2,7 @@
 
 import { href } from '../lib/address.js';
 import { h } from '../lib/dom.js';
-import { capital, count, tenantText } from '../lib/format.js';
+import { capital, count, lastLine, tenantText } from '../lib/format.js';
 import { paged } from '../ui/paging.js';
 import { link, part, quote, soft, status } from '../ui/parts.js';
 import { deletionNote } from './resource_deletion.js';
@@ -31,7 +31,7 @@ function twig(member, { self, point }, name, remark) {
       'div',
       status(...resourceState(member, waits, Boolean(point))),
       deletionNote(member),
-      member !== self && cause?.message && h('small.line.brief', quote(cause.message)),
+      member !== self && cause?.message && h('small.line.brief', quote(lastLine(cause.message))),
     ),
   );
 }

@@ -9,7 +9,8 @@ export const RESOURCE = '/api/hyperfleet/v1/resources/{id}';
 /** A row of a list needs only these members. */
 export const ROW_FIELDS =
   'kind,name,href,tenancy,owner_references,generation,updated_time,status.conditions,' +
-  'deleted_time,delete_after,delete_refusal';
+  'labels,deleted_time,delete_after,delete_refusal';
+export const PAUSED_LABEL = 'halo/paused';
 export const WHO_SEES_IT = 'The history and the audit show it';
 
 /** @typedef {Api['AdapterWait']['state'] | 'waiting' | 'done'} Progress */
@@ -61,12 +62,17 @@ export const pluralName = ({ kind, plural }) =>
 export const conditionOf = (resource, type) =>
   resource.status?.conditions?.find((condition) => condition.type === type);
 
+/** As in `halo get`, a deletion that has begun comes first. @param {Resource} resource */
+export const isPaused = ({ labels, deleted_time: deleted }) =>
+  !deleted && labels?.[PAUSED_LABEL] === 'true';
+
 /** @param {Resource} resource */
 export const deletionTime = (resource) => time(resource.delete_after, dateAndClock);
 
 /** @param {Resource} resource @param {Api['AdapterWait'][]} waits @returns {Status} */
 export function resourceState(resource, waits, isPast = false) {
   const reconciled = conditionOf(resource, 'Reconciled');
+  if (isPaused(resource)) return ['off', 'Paused'];
   if (waits.some(({ state }) => state === 'failed')) return ['bad', 'Failed'];
   if (resource.deleted_time) return ['off', 'Deleting'];
   if (!waits.length) return ['ok', reconciled?.status === 'True' ? 'Reconciled' : 'Active'];

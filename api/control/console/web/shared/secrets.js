@@ -3,7 +3,6 @@
 
 import { h } from '../lib/dom.js';
 import { copyButton } from '../ui/buttons.js';
-import { note } from '../ui/parts.js';
 
 export const HIDDEN = '***';
 
@@ -54,7 +53,7 @@ export const maskedText = (text, mask) => (typeof mask === 'string' ? secret(mas
 
 /** @param {{message?: string, unmaskedMessage?: string}} owner */
 export const messageNote = ({ message, unmaskedMessage: whole }) =>
-  message && note(whole ? secret(message, whole) : message);
+  message && h('small.line.message', whole ? secret(message, whole) : message);
 
 /**
  * Returns the parts of the indented JSON. A secret is a pair of its shown and its whole text.

@@ -3,12 +3,13 @@
 import { h } from '../lib/dom.js';
 import { count, fullName, number } from '../lib/format.js';
 import { sortedBy } from '../ui/filters.js';
-import { status } from '../ui/parts.js';
+import { status, time } from '../ui/parts.js';
+import { dateAndClock, parseTime } from '../ui/time_input.js';
 import { differences } from './resource_differences.js';
 import { kindName } from './resources.js';
 
 const STEPS_ON_A_PAGE = 20;
-const VERBS = { revert: 'is reverted', restore: 'is restored', delete: 'is deleted' };
+const VERBS = { revert: 'will be reverted', restore: 'will be restored', delete: 'will be deleted' };
 
 /** @param {Api['UndoChange']} step */
 export const deletes = ({ action }) => action === 'delete';
@@ -21,7 +22,7 @@ const deletionsFirst = (changes) =>
 function outcome({ action, deletion }) {
   if (!deletion) return VERBS[action];
   const fate = deletion === 'scheduled' ? 'will be deleted after its delay' : 'will not be deleted';
-  return action === 'revert' ? `is reverted, and ${fate}` : fate;
+  return action === 'revert' ? `${VERBS.revert}, and ${fate}` : fate;
 }
 
 /** @param {Api['UndoChange']} step @returns {State} */
@@ -31,7 +32,7 @@ const markOf = (step) => (deletes(step) ? 'kill' : 'ok');
 export function planTotals({ changes, conflicts }) {
   /** @param {State} mark @param {number} n @param {string} one @returns {Status} */
   const total = (mark, n, one) => {
-    const many = one.replace(/^is /, 'are ').replace(' its ', ' their ');
+    const many = one.replace(' its ', ' their ');
     return [mark, h('b', `${count(n, 'resource')} ${n === 1 ? one : many}.`)];
   };
   const steps = deletionsFirst(changes);
@@ -40,14 +41,18 @@ export function planTotals({ changes, conflicts }) {
       const alike = steps.filter((step) => outcome(step) === what);
       return total(markOf(alike[0]), alike.length, what);
     }),
-    ...(conflicts.length ? [total('warn', conflicts.length, 'is left out for a conflict')] : []),
+    ...(conflicts.length ? [total('warn', conflicts.length, 'will be left out for a conflict')] : []),
   ];
 }
+
+/** @param {string} text */
+const withLocalTimes = (text) =>
+  text.split(/( )/).map((word) => (parseTime(word) > 0 ? time(word, dateAndClock) : word));
 
 /** @param {Api['UndoChange'] | Api['UndoConflict']} step */
 function stepLine(step) {
   const subject = `The ${kindName(step.kind)} ${fullName(step)}`;
-  if ('why' in step) return status('warn', `${subject} stays: ${step.why}.`);
+  if ('why' in step) return status('warn', `${subject} stays: `, withLocalTimes(step.why), '.');
   const [from, to] = /** @type {Resource[]} */ (/** @type {unknown} */ ([step.from, step.to]));
   return status(markOf(step), `${subject} ${outcome(step)}.`, from && differences(from, to));
 }

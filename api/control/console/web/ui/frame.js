@@ -170,8 +170,8 @@ function freezeBanner() {
     holding.length > 0 &&
     say(
       'warn',
-      'Changes are frozen.',
-      'Rollouts do not advance. Kills, pauses and rollbacks still work.',
+      'Rollouts and experiments are frozen.',
+      'Kills, pauses and rollbacks still work, and so do changes to resources.',
       holding.map(({ name, reason, rings, until }) =>
         note(
           `${name}${rings?.length ? ` in ${rings.join(', ')}` : ''}: `,

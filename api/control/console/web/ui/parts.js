@@ -19,8 +19,11 @@ export const status = (state, ...words) => h('span.st', icon(state), h('span', w
 export const soft = (...words) => h('span.soft', words);
 /** A second, smaller line. @param {Child[]} words */
 export const note = (...words) => h('small.line', words);
-/** @param {string | undefined} text */
+/** @param {Child} text */
 export const quote = (text) => text && h('q', { dir: 'auto' }, text);
+/** The server puts a command between backticks. @param {string | undefined} text */
+export const withCommands = (text) =>
+  text && text.split(/`(halo [^`]+)`/).map((piece, i) => (i % 2 ? h('code', piece) : piece));
 /** @param {string | undefined} hash */
 export const digest = (hash) =>
   hash && h('code', { title: hash }, hash.replace('sha256:', '').slice(0, 6));

@@ -5,7 +5,7 @@ import { h } from '../lib/dom.js';
 import { sentence } from '../lib/format.js';
 import { pageAt } from '../lib/routes.js';
 import { may, refresh } from '../lib/state.js';
-import { empty, head, icon, link, note, say } from './parts.js';
+import { empty, head, icon, link, note, say, withCommands } from './parts.js';
 
 const ROLES = {
   browse: 'viewer',
@@ -17,7 +17,7 @@ const ROLES = {
 
 /** @param {unknown} error @param {Child[]} advice */
 export const explain = (error, ...advice) => [
-  sentence(error instanceof Error ? error.message : String(error)),
+  withCommands(sentence(error instanceof Error ? error.message : String(error))),
   ' ',
   advice,
   error instanceof ApiError && error.requestId && note(`Request ${error.requestId}`),
@@ -45,7 +45,7 @@ export function closedPage(page) {
       ? empty(
           `This page needs the role ${ROLES[page.needs]}.`,
           may('browse') && !may('read') && 'A team’s grant covers only resources. ',
-          'Ask an administrator for it, and then log in again.',
+          'Ask an administrator for the role, and then log in again.',
         )
       : empty(
           'This page needs a policy.',
