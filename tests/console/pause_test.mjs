@@ -11,8 +11,16 @@ export async function APausedResourceSaysSoUntilItIsResumed() {
   const define = (kind, plural, more) =>
     server.call(`kinds/${kind}`, { kind, plural, ...more }, undefined, 'PUT');
   await define('Site', 'sites');
-  await define('Database', 'databases', { parent_kind: 'Site', on_parent_delete: 'cascade', required_adapters: ['db'] });
-  const site = await server.call('/api/hyperfleet/v1/sites', { kind: 'Site', name: 'shop', spec: {} });
+  await define('Database', 'databases', {
+    parent_kind: 'Site',
+    on_parent_delete: 'cascade',
+    required_adapters: ['db'],
+  });
+  const site = await server.call('/api/hyperfleet/v1/sites', {
+    kind: 'Site',
+    name: 'shop',
+    spec: {},
+  });
   const { id, href } = await server.call(`${site.href}/databases`, {
     kind: 'Database',
     name: 'orders',

@@ -61,7 +61,9 @@ export async function APhoneTellsTwoTokensOfOneNameApart() {
   const overhang = await tab.button('Revoke…', tab.row(old.id)).evaluate((button) => {
     const label = document.createRange();
     label.selectNodeContents(button);
-    return label.getBoundingClientRect().right - button.closest('table').getBoundingClientRect().right;
+    return (
+      label.getBoundingClientRect().right - button.closest('table').getBoundingClientRect().right
+    );
   });
   assert.ok(overhang <= 0, `The label sticks out by ${overhang} pixels.`);
   await picture(tab, 'tokens-phone');

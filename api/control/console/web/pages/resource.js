@@ -73,10 +73,11 @@ function adapters(required, reports, waits) {
  */
 function conditionNote(condition, all) {
   const { message } = condition;
+  if (!message?.includes('\n')) return messageNote(condition);
+  // It ends with cut quotes of the adapters' messages, which have rows of their own.
+  if (condition.type === 'Reconciled') return note(message.split('\n')[0], ' …');
   const first = all.find((one) => one.message === message);
-  return first !== condition && message?.includes('\n')
-    ? note(lastLine(message))
-    : messageNote(condition);
+  return first === condition ? messageNote(condition) : note(lastLine(message));
 }
 
 /** @param {Api['AdapterWait'][]} waits @param {Condition[]} all */

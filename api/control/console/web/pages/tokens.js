@@ -139,7 +139,16 @@ const askRevocation = ({ id, name, createdAt }) =>
   ask({
     title: `Revoke the token of ${name}?`,
     effects: [
-      ['off', ['Its id is ', h('code', id), ', and it was created on ', time(createdAt, dateAndClock), '.']],
+      [
+        'off',
+        [
+          'Its id is ',
+          h('code', id),
+          ', and it was created on ',
+          time(createdAt, dateAndClock),
+          '.',
+        ],
+      ],
       ['kill', 'Every replica refuses it from the next request on, and its watches end.'],
       ['warn', 'This cannot be undone.'],
     ],
@@ -193,7 +202,10 @@ const COLUMNS = [
     look: 'num',
     cell: (token) =>
       stateOf(token) === 'active' &&
-      action('Revoke…', () => askRevocation(token), { look: 'bad', of: `${token.name} ${token.id}` }),
+      action('Revoke…', () => askRevocation(token), {
+        look: 'bad',
+        of: `${token.name} ${token.id}`,
+      }),
   },
 ];
 

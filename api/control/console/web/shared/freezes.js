@@ -22,7 +22,9 @@ const askFreeze = () =>
     danger: true,
     async run({ reason }) {
       const { changed } = await post('freeze', { seen: UNVERSIONED }, { frozen: true, reason });
-      toast(changed ? 'Rollouts and experiments are frozen.' : 'Somebody else has already frozen them.');
+      toast(
+        changed ? 'Rollouts and experiments are frozen.' : 'Somebody else has already frozen them.',
+      );
     },
   });
 

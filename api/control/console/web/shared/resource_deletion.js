@@ -110,7 +110,8 @@ export function deletionNotice(resource) {
   const { delete_after: after, delete_requested_by: by, delete_refusal: refusal } = resource;
   if (!after) return null;
   const asked = [h('bdi', by), ' asked to delete it.'];
-  if (refusal) return say('bad', 'Halo cannot delete it yet.', asked, note(quote(withCommands(refusal))));
+  if (refusal)
+    return say('bad', 'Halo cannot delete it yet.', asked, note(quote(withCommands(refusal))));
   return say(
     'warn',
     ['It will be deleted after ', deletionTime(resource), '.'],

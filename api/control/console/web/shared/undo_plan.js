@@ -9,7 +9,11 @@ import { differences } from './resource_differences.js';
 import { kindName } from './resources.js';
 
 const STEPS_ON_A_PAGE = 20;
-const VERBS = { revert: 'will be reverted', restore: 'will be restored', delete: 'will be deleted' };
+const VERBS = {
+  revert: 'will be reverted',
+  restore: 'will be restored',
+  delete: 'will be deleted',
+};
 
 /** @param {Api['UndoChange']} step */
 export const deletes = ({ action }) => action === 'delete';
@@ -41,7 +45,9 @@ export function planTotals({ changes, conflicts }) {
       const alike = steps.filter((step) => outcome(step) === what);
       return total(markOf(alike[0]), alike.length, what);
     }),
-    ...(conflicts.length ? [total('warn', conflicts.length, 'will be left out for a conflict')] : []),
+    ...(conflicts.length
+      ? [total('warn', conflicts.length, 'will be left out for a conflict')]
+      : []),
   ];
 }
 
