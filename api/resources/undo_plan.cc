@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include <absl/strings/str_format.h>
@@ -10,6 +11,7 @@
 #include "engine/base/checksum.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "projections/resources/run_labels.h"
 #include "projections/stream_rows.h"
 #include "schemas/streams.h"
 
@@ -19,6 +21,39 @@ namespace {
 constexpr std::size_t kMaxUndoResources = 100'000;
 constexpr std::size_t kMaxUndoBytes = std::size_t{256} << 20;
 
+// What an undo remembers of one state, instead of the state.
+struct StateSummary {
+  // Whether both are active, and differ at most in their run labels.
+  bool Matches(const StateSummary& other) const {
+    return is_active && other.is_active && spec_checksum == other.spec_checksum &&
+           rest_checksum == other.rest_checksum;
+  }
+
+  bool is_active = false;
+  std::uint64_t spec_checksum = 0;
+  // It covers the other labels, the references, and the request for a scheduled deletion.
+  std::uint64_t rest_checksum = 0;
+  projections::Labels run_labels = {};
+};
+
+StateSummary SummarizeState(const schemas::Resource& resource) {
+  projections::ResourceState state = projections::StateOf(resource);
+  StateSummary summary{!state.deletion, engine::Checksum64(state.spec)};
+  for (const char* key : projections::kRunLabels) {
+    summary.run_labels.insert(state.labels.extract(key));
+  }
+  std::string rest = absl::StrFormat(
+      "%d", state.scheduled_deletion ? state.scheduled_deletion->requested_time.micros : 0);
+  for (const auto& [key, value] : state.labels) {
+    absl::StrAppendFormat(&rest, "\n%s=%d:%s", key, value.size(), value);
+  }
+  for (const projections::ReferenceState& reference : state.references) {
+    absl::StrAppendFormat(&rest, "\n>%s %s", reference.ref_type, reference.target_id);
+  }
+  summary.rest_checksum = engine::Checksum64(rest);
+  return summary;
+}
+
 // The history of a resource from the actor's first change on.
 struct Touched {
   // The record before that change; kBeforeFirst if the resource did not exist.
@@ -26,14 +61,24 @@ struct Touched {
   engine::Tx first = engine::Tx::kBeforeFirst;     // The transaction of that change.
   engine::Tx last_own = engine::Tx::kBeforeFirst;  // That of the actor's last change.
   engine::Position last = engine::Position::kBeforeFirst;
-  std::int32_t generation = 0;  // Of the newest state after `before`, if there is one.
-  std::optional<std::uint64_t> spec_checksum = {};  // Of that state.
+  std::int32_t generation = 0;              // Of the newest state after `before`, if there is one.
+  std::optional<StateSummary> newest = {};  // That state.
+  // The record after `before`, and its state unless it is a tombstone.
+  engine::Position first_record = engine::Position::kBeforeFirst;
+  StateSummary first_state = {};
   bool was_removed_at_once = false;
   bool was_forced = false;
   bool was_scheduled = false;
   bool has_own_deletion = false;
   std::string later_change = {};  // The first one that is not to be taken back.
   bool returns = false;           // The undo restores it.
+};
+
+struct SpanHistory {
+  std::map<std::string, Touched> all;
+  std::map<engine::Position, engine::Payload> states;  // Those at each `before`.
+  // These records change only the run labels, which is no change for an undo.
+  std::set<engine::Position> run_records;
 };
 
 // Returns the position before the first row of the transaction `first` or a later one.
@@ -51,17 +96,25 @@ absl::StatusOr<engine::Position> PositionBefore(engine::Journal& journal, engine
   return last ? last->position : engine::Position::kBeforeFirst;
 }
 
-absl::Status NoteUndoRow(const engine::Record& row, const UndoSpan& span,
-                         std::map<std::string, Touched>& all) {
+absl::Status NoteUndoRow(const engine::Record& row, const UndoSpan& span, SpanHistory& history) {
   ASSIGN_OR_RETURN(const schemas::Resource* state, StateIn(row.payload));
   const schemas::RemovalCause cause = RemovalCauseOf(row);
+  std::map<std::string, Touched>& all = history.all;
+  auto found = all.find(row.key);
+  const std::string_view actor = ActorOfChange(row);
+  const bool is_of_span = actor == span.actor && row.tx <= span.last;
+  if (found == all.end() && !is_of_span) {
+    return absl::OkStatus();
+  }
+  const StateSummary summary = state == nullptr ? StateSummary() : SummarizeState(*state);
+  if (found != all.end() && found->second.newest && found->second.newest->Matches(summary)) {
+    history.run_records.insert(row.position);
+  }
   // The end of a finalization only follows from the deletion, whoever reported last.
   const bool is_change =
-      cause != schemas::RemovalCause::kFinalized &&
+      cause != schemas::RemovalCause::kFinalized && !history.run_records.contains(row.position) &&
       (state == nullptr || state->schedule_change() != schemas::ScheduleChange::kPostponed);
-  const std::string_view actor = ActorOfChange(row);
-  const bool is_own = is_change && actor == span.actor && row.tx <= span.last;
-  auto found = all.find(row.key);
+  const bool is_own = is_change && is_of_span;
   if (found == all.end()) {
     if (!is_own) {
       return absl::OkStatus();
@@ -70,6 +123,8 @@ absl::Status NoteUndoRow(const engine::Record& row, const UndoSpan& span,
       return absl::InvalidArgumentError("too many resources");
     }
     found = all.emplace(row.key, Touched{.before = row.previous, .first = row.tx}).first;
+    found->second.first_record = row.position;
+    found->second.first_state = summary;
   }
   Touched& touched = found->second;
   touched.last = row.position;
@@ -80,7 +135,9 @@ absl::Status NoteUndoRow(const engine::Record& row, const UndoSpan& span,
   if (state != nullptr) {
     touched.generation = state->generation();
     touched.was_scheduled |= state->scheduled_deletion() != nullptr;
-    touched.spec_checksum = engine::Checksum64(schemas::Text(state->spec()));
+    touched.newest = summary;
+  } else if (touched.newest) {
+    touched.newest->is_active = false;
   }
   touched.was_removed_at_once =
       cause == schemas::RemovalCause::kDeleted || cause == schemas::RemovalCause::kCascaded;
@@ -90,6 +147,62 @@ absl::Status NoteUndoRow(const engine::Record& row, const UndoSpan& span,
         absl::StrFormat("%s changed it at %s", actor, engine::FormatTimestamp(row.at));
   }
   return absl::OkStatus();
+}
+
+absl::Status ReadSpanHistory(engine::Journal& journal, const UndoSpan& span, engine::Position start,
+                             engine::Position head, engine::Deadline deadline,
+                             SpanHistory& history) {
+  history.all.clear();
+  history.states.clear();
+  RETURN_IF_ERROR(
+      projections::ReadRowsAfter(journal, schemas::kResourcesStream, start, head, deadline,
+                                 [&](const engine::Record& row) -> absl::StatusOr<bool> {
+                                   RETURN_IF_ERROR(NoteUndoRow(row, span, history));
+                                   return true;
+                                 }));
+  std::vector<engine::Position> positions;
+  for (const auto& [id, touched] : history.all) {
+    if (touched.before != engine::Position::kBeforeFirst) {
+      positions.push_back(touched.before);
+    }
+  }
+  ASSIGN_OR_RETURN(history.states, ReadPayloads(journal, positions, kMaxUndoBytes, deadline));
+  return history.states.size() < positions.size()
+             ? absl::OutOfRangeError("compaction has removed an earlier state")
+             : absl::OkStatus();
+}
+
+// Only the earlier state shows that the actor's first record of a resource changed no more than the
+// run labels. Returns whether there is such a record.
+absl::StatusOr<bool> NoteFirstRunRecords(SpanHistory& history) {
+  const std::size_t known = history.run_records.size();
+  for (const auto& [id, touched] : history.all) {
+    if (touched.before != engine::Position::kBeforeFirst) {
+      ASSIGN_OR_RETURN(const schemas::Resource* earlier, StateIn(history.states[touched.before]));
+      if (earlier != nullptr && touched.first_state.Matches(SummarizeState(*earlier))) {
+        history.run_records.insert(touched.first_record);
+      }
+    }
+  }
+  return history.run_records.size() > known;
+}
+
+// Returns the state to which the resource goes back. `before` is empty if it did not exist.
+absl::StatusOr<engine::Payload> WithNewestRunLabels(const engine::Payload& before,
+                                                    const Touched& touched) {
+  if (before.size() == 0 || !touched.newest) {
+    return before;
+  }
+  ASSIGN_OR_RETURN(const schemas::Resource* earlier, StateIn(before));
+  if (earlier == nullptr || SummarizeState(*earlier).run_labels == touched.newest->run_labels) {
+    return before;
+  }
+  projections::ResourceState state = projections::StateOf(*earlier);
+  for (const char* key : projections::kRunLabels) {
+    state.labels.erase(key);
+  }
+  state.labels.insert(touched.newest->run_labels.begin(), touched.newest->run_labels.end());
+  return engine::Payload(projections::EncodeResource(state));
 }
 
 bool IsMeantToStay(const schemas::Resource* state) {
@@ -165,8 +278,8 @@ absl::Status AddFinding(const std::string& id, std::map<std::string, Touched>& a
                             generation + (touched.was_removed_at_once ? 1 : 0)});
   findings.steps.back().undoes_deletion = undoes_deletion;
   findings.steps.back().changes_spec =
-      keeps && touched.spec_checksum &&
-      *touched.spec_checksum != engine::Checksum64(schemas::Text(earlier->spec()));
+      keeps && touched.newest &&
+      touched.newest->spec_checksum != engine::Checksum64(schemas::Text(earlier->spec()));
   return absl::OkStatus();
 }
 
@@ -178,26 +291,17 @@ absl::StatusOr<UndoFindings> FindUndoSteps(engine::Journal& journal, const engin
   const engine::Position head = ResourcesHead(view).position;
   ASSIGN_OR_RETURN(const engine::Position start,
                    PositionBefore(journal, span.first, head, deadline));
-  std::map<std::string, Touched> all;
-  RETURN_IF_ERROR(
-      projections::ReadRowsAfter(journal, schemas::kResourcesStream, start, head, deadline,
-                                 [&](const engine::Record& row) -> absl::StatusOr<bool> {
-                                   RETURN_IF_ERROR(NoteUndoRow(row, span, all));
-                                   return true;
-                                 }));
-  std::vector<engine::Position> positions;
-  for (const auto& [id, touched] : all) {
-    if (touched.before != engine::Position::kBeforeFirst) {
-      positions.push_back(touched.before);
-    }
-  }
-  ASSIGN_OR_RETURN(auto states, ReadPayloads(journal, positions, kMaxUndoBytes, deadline));
-  if (states.size() < positions.size()) {
-    return absl::OutOfRangeError("compaction has removed an earlier state");
+  SpanHistory history;
+  RETURN_IF_ERROR(ReadSpanHistory(journal, span, start, head, deadline, history));
+  ASSIGN_OR_RETURN(const bool began_too_early, NoteFirstRunRecords(history));
+  if (began_too_early) {
+    RETURN_IF_ERROR(ReadSpanHistory(journal, span, start, head, deadline, history));
   }
   UndoFindings findings;
-  for (const auto& [id, touched] : all) {
-    RETURN_IF_ERROR(AddFinding(id, all, states[touched.before], image->Find(id), span, findings));
+  for (const auto& [id, touched] : history.all) {
+    ASSIGN_OR_RETURN(const engine::Payload before,
+                     WithNewestRunLabels(history.states[touched.before], touched));
+    RETURN_IF_ERROR(AddFinding(id, history.all, before, image->Find(id), span, findings));
   }
   return findings;
 }

@@ -108,6 +108,9 @@ class RollbackChecker {
   }
 
   void CheckDeletion(const ResourceEntry& entry) {
+    if (LabelOf(entry, kPausedLabel) == "true") {
+      Block("it is paused, so it cannot be deleted; run `halo resume` for it first");
+    }
     if (const auto needed = needed_by_.find(entry.id()); needed != needed_by_.end()) {
       return Block(absl::StrFormat("%s needs it", Label(*needed->second)));
     }

@@ -11,7 +11,7 @@ inline constexpr char kPausedLabel[] = "halo/paused";
 // Its value is a time. A new one raises the generation, so every adapter works again.
 inline constexpr char kRerunLabel[] = "halo/rerun";
 
-// They are not part of the desired state, so `halo apply` and a revert keep them.
+// They are not part of the desired state, so `halo apply`, a revert and an undo keep them.
 inline constexpr std::array<const char*, 2> kRunLabels = {kPausedLabel, kRerunLabel};
 
 }  // namespace projections

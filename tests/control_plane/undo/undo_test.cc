@@ -55,6 +55,64 @@ TEST_P(UndoTest, AnUndoLeavesWhatOthersChangedOrMade) {
   EXPECT_EQ(Each(Undo(time), "/changes", "name"), "foreign late ");
 }
 
+TEST_P(UndoTest, RunLabelsAreNoChangeForAnUndo) {
+  Serve();
+  const std::string pause = R"("labels":{"halo/paused":"true"})";
+  const std::string bad = R"("spec":{"size":2})";
+  const auto make = [this](const char* name) {
+    Answer made = Make("Channel", name);
+    Patch(made, R"("spec":{"size":1})");
+    return made;
+  };
+  const Answer by_other = make("by-other");
+  const Answer by_self = make("by-self");
+  const Answer resumed = make("resumed");
+  const Answer only_paused = make("only-paused");
+  const Answer paused_first = make("paused-first");
+  const Answer relabelled = make("relabelled");
+  Patch(resumed, pause);
+  const std::string since = NextTx();
+  for (const Answer* one : {&only_paused, &paused_first}) {
+    Patch(*one, pause, By(kScript));
+    Patch(*one, R"("spec":{"size":3})");
+  }
+  for (const Answer* one : {&by_other, &by_self, &resumed, &paused_first, &relabelled}) {
+    Patch(*one, bad, By(kScript));
+  }
+  Patch(by_other, pause);
+  Patch(by_self, pause, By(kScript));
+  Patch(resumed, R"("labels":{"halo/rerun":"now"})");
+  Patch(relabelled, R"("labels":{"halo/paused":"true","by":"alice"})");
+
+  const Answer undone = Undo(since);
+  EXPECT_EQ(Each(undone, "/changes", "name"), "by-other by-self resumed paused-first ");
+  EXPECT_EQ(Each(undone, "/conflicts", "name"), "relabelled ");
+  EXPECT_EQ(undone.At("/changes/0/to/labels"), undone.At("/changes/0/from/labels"));
+  const auto state = [this](const Answer& one) {
+    return Show(one).At("/spec/size") + Show(one).At("/labels");
+  };
+  EXPECT_EQ(state(by_other), R"(1{"halo/paused":"true"})");
+  EXPECT_EQ(state(by_self), R"(1{"halo/paused":"true"})");
+  EXPECT_EQ(state(resumed), R"(1{"halo/rerun":"now"})");
+  EXPECT_EQ(state(only_paused), R"(3{"halo/paused":"true"})");
+  EXPECT_EQ(state(paused_first), R"(3{"halo/paused":"true"})");
+  EXPECT_EQ(Each(Undo(since), "/changes", "name"), "");
+}
+
+TEST_P(UndoTest, AnUndoDeletesAPausedResourceOnlyAfterItsResume) {
+  Serve();
+  const std::string since = NextTx();
+  const Answer owner = Make("Channel", "owner", nullptr, "", By(kScript));
+  const Answer child = Make("Version", "child", &owner, "", By(kScript));
+  Patch(child, R"("labels":{"halo/paused":"true"})", By(kScript));
+  const Answer refused = Undo(since);
+  EXPECT_EQ(Each(refused, "/changes", "name"), "");
+  EXPECT_THAT(Each(refused, "/conflicts", "why"),
+              AllOf(HasSubstr("it depends on Version 'child'"), HasSubstr("`halo resume`")));
+  Patch(child, R"("labels":{})");
+  EXPECT_EQ(Each(Undo(since), "/changes", "action"), "delete delete ");
+}
+
 TEST_P(UndoTest, AnUndoLeavesOutWhatItsPreviewDid) {
   Serve();
   const std::string since = NextTx();
