@@ -8,6 +8,7 @@
 #include "api/cli/progress.h"
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/deletion_forecast.h"
+#include "api/cli/resources/pause.h"
 #include "api/cli/resources/plan.h"
 #include "api/cli/resources/tenant_checks.h"
 #include "api/cli/terminal.h"
@@ -121,6 +122,19 @@ absl::StatusOr<const char*> DeleteOne(ResourceClient& client, Doomed& doomed,
   return flags.forces ? "force-deleted" : "is being deleted";
 }
 
+// For a single resource, the server's refusal comes early enough.
+absl::Status CheckForPauses(ResourceClient& client, const std::vector<Doomed>& all) {
+  JsonArray resources;
+  for (const Doomed& one : all) {
+    resources.push_back(one.resource);
+  }
+  const absl::Status status =
+      all.size() > 1 ? CheckNoneIsPaused(client, resources) : absl::OkStatus();
+  return status.ok()
+             ? status
+             : absl::Status(status.code(), engine::MessageOf(status) + "\nnothing was deleted");
+}
+
 absl::Status CheckDeleteFlags(const DeleteFlags& flags) {
   if (flags.forces && engine::Trim(flags.reason, " \t\r\n").empty()) {
     return absl::InvalidArgumentError("--force needs --reason");
@@ -158,6 +172,7 @@ absl::Status Delete(const DeleteFlags& flags, Format format, std::ostream& out) 
           absl::StrFormat("%s: %s, so nothing was deleted", one.label, engine::MessageOf(granted)));
     }
   }
+  RETURN_IF_ERROR(CheckForPauses(client, all));
   Progress progress("deleting", all.size());
   std::size_t deleted = 0;
   std::map<std::string, std::vector<Doomed*>> left_to;

@@ -1,5 +1,8 @@
 #include "api/cli/resources/pause.h"
 
+#include <algorithm>
+
+#include "api/cli/resources/selector.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "engine/base/clock.h"
@@ -100,6 +103,34 @@ absl::Status Rerun(const TargetFlags& flags, Format format, std::ostream& out) {
 bool IsPaused(const JsonValue& resource) {
   const JsonValue* value = MapAt(resource, "labels").if_contains(kPausedLabel);
   return value != nullptr && TextAt(*value, "") == "true";
+}
+
+absl::Status CheckNoneIsPaused(ResourceClient& client, const JsonArray& doomed) {
+  const auto may_own = [&client](const JsonValue& one) {
+    return std::ranges::count(client.kinds(), TextAt(one, "kind"), &Kind::parent_kind) > 0;
+  };
+  Found paused;
+  if (std::ranges::any_of(doomed, may_own)) {
+    ASSIGN_OR_RETURN(const Selector selector, Selector::Parse(std::string(kPausedLabel) + "=true"));
+    ASSIGN_OR_RETURN(paused,
+                     client.List("resources", {.search = selector.Search(), .is_brief = true}));
+  }
+  const auto refuse = [](const std::string& who) {
+    return absl::FailedPreconditionError(
+        who + " is paused and cannot be deleted; run `halo resume` for it first");
+  };
+  for (const JsonValue& one : doomed) {
+    if (IsPaused(one) && !IsDeleting(one)) {
+      return refuse(LabelOf(one));
+    }
+    const std::string below = TextAt(one, "href") + "/";
+    for (const JsonValue& other : paused.items) {
+      if (!IsDeleting(other) && TextAt(other, "href").starts_with(below)) {
+        return refuse(LabelOf(other) + " below " + LabelOf(one));
+      }
+    }
+  }
+  return absl::OkStatus();
 }
 
 JsonObject WithRunLabelsOf(const JsonValue& live, JsonObject writable) {

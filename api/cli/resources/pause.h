@@ -13,7 +13,10 @@ absl::Status Rerun(const TargetFlags& flags, Format format, std::ostream& out);
 
 bool IsPaused(const JsonValue& resource);
 
-// A DELETE refuses a paused resource, but an undo of its creation does not.
+// Fails with kFailedPrecondition if one of the resources, or one below them, is paused.
+absl::Status CheckNoneIsPaused(ResourceClient& client, const JsonArray& doomed);
+
+// A server of an earlier release deletes a paused resource too.
 inline constexpr char kPausedDeletionAdvice[] =
     "it was deleted while it was paused; restore it, resume it and delete it again";
 

@@ -6,6 +6,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/resources/deletion_forecast.h"
+#include "api/cli/resources/pause.h"
 #include "api/cli/resources/targets.h"
 #include "api/cli/resources/tenant_checks.h"
 #include "api/cli/terminal.h"
@@ -64,7 +65,8 @@ absl::Status Pruner::Find(const Selector& selector, Access access) {
     RETURN_IF_ERROR(CannotPrune(one.resource, CheckChildren(one)));
     RETURN_IF_ERROR(CannotPrune(one.resource, CheckReferrers(one)));
   }
-  return Order();
+  RETURN_IF_ERROR(Order());
+  return CheckNoneIsPaused(client_, Resources());
 }
 
 // Another team may use the same label, so the files speak only for their own tenants.

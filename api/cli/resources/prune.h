@@ -20,7 +20,7 @@ class Pruner {
       : client_(client), nodes_(nodes) {}
 
   // Decides what to delete, and writes nothing. Fails if a deletion would reach a resource that
-  // stays, or if it cannot tell. Call it once.
+  // stays or is paused, or if it cannot tell. Call it once.
   absl::Status Find(const Selector& selector, Access access);
 
   // Returns the resources after AddNames, in the order of their deletion.

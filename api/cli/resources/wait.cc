@@ -50,7 +50,7 @@ absl::StatusOr<Goal> ParseGoal(const std::string& typed) {
 }
 
 // Returns why a resource that exists does not meet the goal, or nothing if it does.
-std::string WhyUnmet(const Goal& goal, const JsonValue& resource) {
+std::string WhyUnmet(const Goal& goal, const Kind& kind, const JsonValue& resource) {
   if (goal.is_removal() && IsWaiting(resource)) {
     return WaitingNote(resource);
   }
@@ -76,6 +76,9 @@ std::string WhyUnmet(const Goal& goal, const JsonValue& resource) {
                : absl::StrFormat("%s is %s%s%s", type, status, message.empty() ? "" : ": ",
                                  message);
   }
+  if (kind.required_adapters.empty() && engine::LowerCase(goal.type) == "reconciled") {
+    return goal.status == "true" ? "" : "its kind requires no adapter, so it counts as reconciled";
+  }
   return absl::StrFormat("it has no condition %s; it has %s", goal.type,
                          types.empty() ? "none" : JoinTexts(types, ", "));
 }
@@ -83,7 +86,7 @@ std::string WhyUnmet(const Goal& goal, const JsonValue& resource) {
 // Adds the adapters' failures that the condition does not name.
 std::string ExplainUnmet(ResourceClient& client, const Kind& kind, const Goal& goal,
                          JsonValue resource, const MaskFlags& mask) {
-  const std::string why = WhyUnmet(goal, resource);
+  const std::string why = WhyUnmet(goal, kind, resource);
   std::string lines = (IsPaused(resource) ? "it is paused; " : "") + Printable(why);
   AddReports(client, kind, resource).IgnoreError();
   for (const JsonValue& report : ListAt(resource, "status.reports")) {
@@ -195,7 +198,7 @@ absl::Status Wait(const WaitFlags& flags, Format format, std::ostream& out) {
         return absl::NotFoundError(LabelOf(resource) + " was deleted before it met the condition");
       }
       entry->second = resource;
-      if (is_removed || WhyUnmet(goal, resource).empty()) {
+      if (is_removed || WhyUnmet(goal, *request.kind, resource).empty()) {
         RETURN_IF_ERROR(PrintOutcome(LabelOf(resource), resource,
                                      is_removed ? "deleted" : "condition met", format, out));
         unmet.erase(entry);

@@ -138,6 +138,26 @@ TEST_P(PipelineCommandTest, PruneReachesNothingThatStays) {
   EXPECT_EQ(Total(), "4");
 }
 
+TEST_P(PipelineCommandTest, APauseStopsPruneAndDeleteBeforeTheirFirstWrite) {
+  const std::string fresh = Managed("Channel", "new");
+  Apply(Managed("Channel", "a") + Managed("Channel", "b"));
+  Sh("halo pause channel b");
+  const std::string refusal = "error: channel/b is paused and cannot be deleted; run `halo resume`";
+  EXPECT_THAT(Prune(fresh, " --dry-run"), StartsWith("1 " + refusal));
+  EXPECT_THAT(Sh("halo diff -f in.yaml --prune -l repo=a"), StartsWith("2 " + refusal));
+  EXPECT_THAT(Prune(fresh), StartsWith("1 " + refusal));
+  EXPECT_THAT(Sh("halo delete channel a b"), StartsWith("1 " + refusal));
+  EXPECT_EQ(Names("channels"), "a b ");
+
+  Apply(Doc("Cluster", "one") + Doc("Cluster", "two") + Doc("NodePool", "p", Under("two")) +
+        Doc("Machine", "m", Under("p")));
+  Sh("halo pause machine two/p/m");
+  EXPECT_THAT(Sh("halo delete cluster one two"),
+              ContainsRegex("^1 error: machine/.*m below cluster/two is paused"));
+  Sh("halo resume channel b");
+  EXPECT_THAT(Prune(fresh), StartsWith("0 "));
+}
+
 TEST_P(PipelineCommandTest, PruneStopsAfterAFailureOrAnotherWriter) {
   Apply(Managed("Channel", "old"));
   const std::string path = kApi + ("channels/" + IdOf("channel old"));

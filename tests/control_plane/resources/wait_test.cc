@@ -43,6 +43,18 @@ TEST_P(ResourceCommandTest, WaitNeedsTheConditionAtTheCurrentGeneration) {
             "0 cluster/prod condition met\n");
 }
 
+TEST_P(ResourceCommandTest, WaitCountsAKindWithoutAdaptersAsReconciled) {
+  Serve();
+  Apply(Doc("Cluster", "prod") + Doc("Channel", "stable"));
+  const std::string wait = "halo wait -f in.yaml --timeout 0 --for Reconciled";
+  EXPECT_THAT(Sh(wait), AllOf(StartsWith("1 channel/stable condition met\n"),
+                              HasSubstr("cluster/prod: Reconciled is False")));
+  Report(IdOf("cluster prod"), 1);
+  EXPECT_THAT(Sh(wait), StartsWith("0 "));
+  EXPECT_THAT(Sh(wait + "=False"), HasSubstr("channel/stable: its kind requires no adapter"));
+  EXPECT_THAT(Sh("halo wait channels --timeout 0 --for Ready"), HasSubstr("no condition Ready"));
+}
+
 TEST_P(ResourceCommandTest, WaitEndsWhenTheResourceIsRemoved) {
   Serve();
   Apply(Doc("Cluster", "prod") + Doc("Cluster", "prod-eu"));
