@@ -85,10 +85,18 @@ class KindApplier {
     for (const WantedKind& kind : pending_) {
       WarnOfEffects(kind);
     }
-    RETURN_IF_ERROR(AskAboutEffects());
+    const std::string unconfirmed = UnconfirmedTypes();
+    if (!unconfirmed.empty() && !flags_.is_dry_run) {
+      std::cerr << "these effects need your confirmation: " << unconfirmed << "\n";
+      RETURN_IF_ERROR(AskToConfirm("Go ahead?"));
+    }
     absl::Status verdict = flags_.is_dry_run ? CheckStoredResourcesFit() : absl::OkStatus();
     while (!pending_.empty()) {
       RETURN_IF_ERROR(ApplyNext());
+    }
+    if (!unconfirmed.empty() && flags_.is_dry_run) {
+      std::cerr << "the real run needs --yes, or your confirmation on a terminal, for "
+                << unconfirmed << "\n";
     }
     return verdict;
   }
@@ -275,18 +283,14 @@ class KindApplier {
     }
   }
 
-  absl::Status AskAboutEffects() const {
+  std::string UnconfirmedTypes() const {
     std::vector<std::string> lists;
     for (const WantedKind& kind : pending_) {
       if (const std::string types = kind.EffectsToConfirm(); !types.empty()) {
         lists.push_back(Printable(kind.name + ": " + types));
       }
     }
-    if (lists.empty() || flags_.is_dry_run || flags_.is_confirmed) {
-      return absl::OkStatus();
-    }
-    std::cerr << "these effects need your confirmation: " << JoinTexts(lists, "; ") << "\n";
-    return AskToConfirm("Go ahead?");
+    return flags_.is_confirmed ? "" : JoinTexts(lists, "; ");
   }
 
   absl::Status Preview(WantedKind& kind) const {

@@ -8,6 +8,7 @@
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/spec_schema/field_changes.h"
+#include "api/spec_schema/passwords.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "projections/resources/candidates.h"
@@ -23,9 +24,10 @@ constexpr std::size_t kRefusedListed = 100;
 // These effects lose data or a safeguard, and a definition that merely omits a key can have them.
 // The last two may hide one of the others.
 constexpr std::string_view kEffectsToConfirm[] = {
-    "removed",         "adapters-dropped",     "delay-shortened", "cascade",
-    "schema-dropped",  "rules-dropped",        "default-changed", "default-removed",
-    "other-crd-group", "verification-dropped", "more-fields",     "unchecked"};
+    "removed",         "adapters-dropped",     "delay-shortened",   "cascade",
+    "schema-dropped",  "rules-dropped",        "default-changed",   "default-removed",
+    "other-crd-group", "verification-dropped", "passwords-dropped", "more-fields",
+    "unchecked"};
 
 // Returns the errors that the schema finds in the whole of a stored spec.
 JsonArray ErrorsOfStoredSpec(const SpecSchema& schema, JsonValue spec, std::string_view text) {
@@ -232,6 +234,13 @@ class KindForecast {
               after_.schema->has_rules() ? "some validation rules no longer apply to "
                                          : "defaults and validation rules no longer apply to ",
               "");
+    }
+    const std::string password =
+        changes_anything_ ? DroppedPassword(before_.schema.get(), after_.schema.get()) : "";
+    if (!password.empty()) {
+      SayLoss("passwords-dropped", all_,
+              password + " loses `format: password`, so it is no longer masked in ",
+              ", nor in the history");
     }
     const std::string wanted = CrdGroupOf(after_);
     const std::string live = CrdGroupOf(before_);

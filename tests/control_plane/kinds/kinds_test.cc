@@ -278,6 +278,7 @@ TEST_P(KindsTest, EachLossNeedsItsConfirmationAndNothingElseDoes) {
            {MaxSize(5), "", "schema-dropped"},
            {MaxSize(5), MaxSize(5) + R"(,"schema_rules":false)", "rules-dropped"},
            {schema(rule), schema(""), "rules-dropped"},
+           {schema(R"("format":"password")"), schema(""), "passwords-dropped"},
            {schema(rule), schema(R"("x-kubernetes-validations":[{"rule":"self < 90"}])"),
             "rules-dropped"},
            {schema(rule), schema(rule + R"(,"maximum":5)"), ""},

@@ -23,7 +23,7 @@ class KindEffectsTest : public ResourceCommandTest {
   }
   // Makes the change, and returns what was said before its result. The dry run must say the same.
   std::string Warnings(const std::string& more) {
-    const std::string rehearsed = Define(more, "--dry-run >/dev/null");
+    const std::string rehearsed = Define(more, "--dry-run --yes >/dev/null");
     const std::string said = Define(more, "--yes 2>&1");
     EXPECT_THAT(said, AllOf(StartsWith(rehearsed), testing::EndsWith("kind/Database changed\n")));
     return api::Substitute(rehearsed.substr(2), {{"warning: Database: ", ""}});
@@ -83,9 +83,19 @@ TEST_P(KindEffectsTest, ALossStopsTheCommandBeforeItsFirstWrite) {
               AllOf(StartsWith("2 "), HasSubstr("Database: adapters-dropped,delay-shortened"),
                     HasSubstr("give --yes")));
   EXPECT_EQ(a().Get("/api/v1/kinds/Host").status, 404);
-  EXPECT_THAT(Sh("halo kinds apply -f kinds.yaml --dry-run"), StartsWith("0 "));
+  EXPECT_THAT(Sh("halo kinds apply -f kinds.yaml --dry-run"),
+              AllOf(StartsWith("0 "), HasSubstr("the real run needs --yes"),
+                    testing::EndsWith("for Database: adapters-dropped,delay-shortened\n")));
   EXPECT_THAT(Sh("halo kinds apply -f kinds.yaml --yes"),
               StartsWith("0 kind/Host created\nkind/Database changed\n"));
+}
+
+TEST_P(KindEffectsTest, ADroppedPasswordNeedsAConfirmation) {
+  Define("schema: {properties: {pin: {type: string, format: password}}}");
+  Apply(Doc("Database", "a", "spec: {pin: hush}"));
+  const std::string plain = "schema: {properties: {pin: {type: string}}}";
+  EXPECT_THAT(Define(plain), AllOf(StartsWith("2 "), HasSubstr("Database: passwords-dropped")));
+  EXPECT_THAT(Warnings(plain), StartsWith("spec.pin loses `format: password`"));
 }
 
 TEST_P(KindEffectsTest, OtherAdaptersAreNamedWithWhatIsReconciled) {

@@ -1,6 +1,7 @@
 // These tests check that the commands and the server hide the same secrets of a resource.
 
 #include "api/cli/adapter/run_secrets.h"
+#include "api/common/quoting.h"
 #include "api/spec_schema/passwords.h"
 #include "tests/control_plane/resources/fixture.h"
 
@@ -110,6 +111,35 @@ TEST(SchemaPasswordsTest, OnlyTheSchemasOfAValueDecide) {
   EXPECT_EQ(api::PasswordsIn(schema.get(), json(R"({
                 "host": "a", "x-note": "b", "other": "c", "login": ["d", "e", "f"]})")),
             json(R"({"other": "***", "login": {"1": "***"}})"));
+}
+
+TEST(DroppedPasswordTest, ItIsFoundWhereverTheSchemaHasIt) {
+  const auto compile = [](const std::string& text) {
+    const std::string json = api::Substitute(text, {{"PIN", R"({"format":"password"})"}});
+    return Must(api::SpecSchema::Compile(api::ParseJson(json).value.value_or(nullptr), false));
+  };
+  const std::string pin = R"({"properties":{"pin":PIN}})";
+  const std::string map = R"({"additionalProperties":PIN})";
+  const std::string tree = R"({"properties":{"pin":PIN,"next":{"$ref":"#"}}})";
+  const std::vector<std::array<std::string, 3>> cases = {
+      {pin, R"({"properties":{"pin":{}}})", "spec.pin"},
+      {pin, R"({"properties":{"code":PIN}})", "spec.pin"},
+      {pin, R"({"allOf":[{"properties":{"pin":PIN,"code":PIN}}]})", ""},
+      {pin, map, ""},
+      {map, pin, "spec.*"},
+      {map, R"({"properties":{"a":{}},"additionalProperties":PIN})", "spec.a"},
+      {R"({"patternProperties":{"^a":PIN}})", R"({"patternProperties":{"^b":PIN}})", "spec.*"},
+      {R"({"patternProperties":{"^a":PIN}})", R"({"patternProperties":{"^a":PIN}})", ""},
+      {R"({"properties":{"a":{"items":PIN}}})", "{}", "spec.a.*"},
+      {R"({"properties":{"a":{"items":PIN}}})", R"({"properties":{"a":PIN}})", ""},
+      {tree, tree, ""},
+      {tree, pin, "spec.next.pin"},
+      {"{}", pin, ""}};
+  for (const auto& [before, after, path] : cases) {
+    EXPECT_EQ(api::DroppedPassword(compile(before).get(), compile(after).get()), path)
+        << before << " to " << after;
+  }
+  EXPECT_EQ(api::DroppedPassword(compile(pin).get(), nullptr), "spec.pin");
 }
 
 }  // namespace
