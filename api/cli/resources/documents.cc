@@ -122,7 +122,8 @@ absl::Status AddYamlResource(const std::string& file, const policy::YamlNode& no
       document.field_lines[entry.key] = entry.line;
     }
     if (entry.key == "spec" && content != Content::kKinds) {
-      ASSIGN_OR_RETURN(document.value.at("spec"), ValueOfYaml(file, *entry.value, Scalars::kTyped));
+      ASSIGN_OR_RETURN(document.value.at("spec"),
+                       ValueOfYaml(file, *entry.value, Scalars::kTyped, entry.key));
     }
   }
   documents.push_back(std::move(document));

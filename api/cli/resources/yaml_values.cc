@@ -6,9 +6,7 @@
 #include "api/common/json_path.h"
 #include "api/policy/messages.h"
 #include "engine/base/guard.h"
-#include "engine/base/log_format.h"
 #include "engine/base/status_macros.h"
-#include "schemas/mask.h"
 
 namespace api::cli::resources {
 namespace {
@@ -36,16 +34,27 @@ const char* DoubtAbout(const std::string& text) {
   return nullptr;
 }
 
-absl::Status RefuseBareValue(std::string_view file, int line, const std::string& text,
-                             const char* doubt, bool is_secret) {
-  const std::string quoted =
-      policy::Quoted(GUARD_AGAINST("cli.mask-yaml", is_secret) ? schemas::kHidden : text);
+// Says where a value stands in its document.
+struct YamlPlace {
+  std::string Path() const {
+    const std::string start = outer == nullptr ? "" : outer->Path();
+    return start + (start.empty() ? "" : ".") + policy::Printable(name);
+  }
+
+  const YamlPlace* outer = nullptr;
+  std::string name;  // It is a key, or the index of an item.
+};
+
+// It never shows the value, because only the kind's schema may know that it is a password.
+absl::Status RefuseBareValue(std::string_view file, int line, const YamlPlace& place,
+                             const char* doubt) {
+  const std::string path = place.Path();
   return policy::ErrorAt(
-      file, line, absl::StrFormat("%s %s: %s", quoted.substr(1, quoted.size() - 2), doubt, quoted));
+      file, line, absl::StrFormat("the value %s%s", path.empty() ? "" : "of " + path + " ", doubt));
 }
 
 absl::StatusOr<JsonValue> TypedScalar(std::string_view file, const policy::YamlNode& node,
-                                      bool is_secret) {
+                                      const YamlPlace& place) {
   static const RE2 boolean("true|True|TRUE|false|False|FALSE");
   // An exponent needs its sign, as programs print it. Without one, `12e345` may be a commit.
   static const RE2 number(R"(-?(0|[1-9]\d*)((\.\d*[1-9])?|(\.\d+)?[eE][-+]\d+))");
@@ -62,7 +71,7 @@ absl::StatusOr<JsonValue> TypedScalar(std::string_view file, const policy::YamlN
   if (GUARD("cli.yaml-doubt", doubt == nullptr)) {
     return JsonValue(text);
   }
-  return RefuseBareValue(file, node.line, text, doubt, is_secret);
+  return RefuseBareValue(file, node.line, place, doubt);
 }
 
 // Generators of CRDs print bounds as floats, and nobody means those as text.
@@ -82,17 +91,8 @@ absl::Status RefuseNul(std::string_view file, int line, const std::string& text)
              : policy::ErrorAt(file, line, "Halo cannot store the character U+0000");
 }
 
-// Returns the scalars of a mapping as text, which shows its secrets before any value is judged.
-JsonValue ScalarTextsOf(const policy::YamlNode& mapping) {
-  JsonObject texts;
-  for (const policy::YamlEntry& entry : mapping.entries) {
-    texts[entry.key] = entry.value->text;
-  }
-  return texts;
-}
-
 absl::StatusOr<JsonValue> ConvertYaml(std::string_view file, const policy::YamlNode& node,
-                                      Scalars scalars, bool is_secret) {
+                                      Scalars scalars, const YamlPlace& place) {
   using Shape = policy::YamlNode::Kind;
   if (GUARD_AGAINST("cli.yaml-tag", node.has_unknown_tag)) {
     return policy::ErrorAt(file, node.line,
@@ -101,13 +101,12 @@ absl::StatusOr<JsonValue> ConvertYaml(std::string_view file, const policy::YamlN
   if (node.is_scalar()) {
     RETURN_IF_ERROR(RefuseNul(file, node.line, node.text));
     if (node.kind == Shape::kPlain && scalars != Scalars::kText) {
-      return TypedScalar(file, node, is_secret);
+      return TypedScalar(file, node, place);
     }
     return JsonValue(node.text);
   }
   if (node.looks_like_text && scalars != Scalars::kText) {
-    return RefuseBareValue(file, node.line, node.entries.front().key + ":",
-                           "is a key without a value in YAML; quote it", is_secret);
+    return RefuseBareValue(file, node.line, place, "is a key without a value in YAML; quote it");
   }
   JsonValue value;
   if (node.kind == Shape::kList) {
@@ -115,17 +114,15 @@ absl::StatusOr<JsonValue> ConvertYaml(std::string_view file, const policy::YamlN
   } else if (node.kind == Shape::kMap) {
     value.emplace_object();
   }
-  static const auto words = schemas::ParseSensitiveWords(engine::kDefaultMaskedFields);
-  const JsonValue texts = ScalarTextsOf(node);
   for (const policy::YamlEntry& entry : node.entries) {
     RETURN_IF_ERROR(RefuseNul(file, entry.line, entry.key));
     if (const auto bound = scalars == Scalars::kSchema ? BoundOfSchema(entry) : std::nullopt) {
       value.get_object()[entry.key] = *bound;
       continue;
     }
-    const bool hides = is_secret || (scalars == Scalars::kTyped &&
-                                     schemas::IsSecretMember(MapAt(texts, ""), entry.key, words));
-    ASSIGN_OR_RETURN(JsonValue inner, ConvertYaml(file, *entry.value, scalars, hides));
+    const YamlPlace inside{&place,
+                           value.is_array() ? std::to_string(value.get_array().size()) : entry.key};
+    ASSIGN_OR_RETURN(JsonValue inner, ConvertYaml(file, *entry.value, scalars, inside));
     if (value.is_array()) {
       value.get_array().push_back(std::move(inner));
     } else {
@@ -138,8 +135,8 @@ absl::StatusOr<JsonValue> ConvertYaml(std::string_view file, const policy::YamlN
 }  // namespace
 
 absl::StatusOr<JsonValue> ValueOfYaml(std::string_view file, const policy::YamlNode& node,
-                                      Scalars scalars) {
-  return ConvertYaml(file, node, scalars, /*is_secret=*/false);
+                                      Scalars scalars, const std::string& path) {
+  return ConvertYaml(file, node, scalars, {nullptr, path});
 }
 
 }  // namespace api::cli::resources

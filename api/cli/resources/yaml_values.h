@@ -15,8 +15,9 @@ enum class Scalars {
   kSchema,  // It is kTyped, but a bound may end in zeros, as in `minimum: 0.0`.
 };
 
-// Fails with kInvalidArgument, naming `file` and the line. It hides a refused secret.
+// Fails with kInvalidArgument, naming `file`, the line and the field, but never the value. `path`
+// is that of `node` in its document.
 absl::StatusOr<JsonValue> ValueOfYaml(std::string_view file, const policy::YamlNode& node,
-                                      Scalars scalars);
+                                      Scalars scalars, const std::string& path = "");
 
 }  // namespace api::cli::resources

@@ -86,25 +86,27 @@ TEST(ResourceDocumentsTest, ADoubtfulValueIsRefusedWithItsLine) {
                                   "123456789012345678901234567890",
                                   "0.1234567890123456789"}) {
     EXPECT_THAT(WithValue(value),
-                AllOf(StartsWith("f:4: " + value), HasSubstr("quote it: \"" + value + '"')));
+                AllOf(StartsWith("f:4: the value of spec.v "), testing::EndsWith("quote it")))
+        << value;
   }
 }
 
 TEST(ResourceDocumentsTest, AnAddressThatEndsInColonsNeverBecomesAMapping) {
   EXPECT_EQ(WithValue("[192.0.2.1, 2001:db8::]"), ReadAs(R"(["192.0.2.1","2001:db8::"])"));
   for (const char* value : {"[ 2001:db8:: ]", "\n  - 2001:db8::", "\n    2001:db8::"}) {
-    EXPECT_THAT(WithValue(value), HasSubstr("quote it: \"2001:db8::\"")) << value;
+    EXPECT_THAT(WithValue(value), HasSubstr("is a key without a value in YAML; quote it")) << value;
   }
   for (const char* value : {"{'a:': }", "{a:: null}"}) {
     EXPECT_EQ(WithValue(value), ReadAs(R"({"a:":null})"));
   }
 }
 
-TEST(ResourceDocumentsTest, ARefusedSecretIsHidden) {
-  for (const char* value :
-       {"{password: 0815}", "{pullSecret: {pins: [0815]}}", "[{value: 0815, name: DB_PASSWORD}]"}) {
-    EXPECT_THAT(WithValue(value),
-                AllOf(StartsWith("f:4: *** is not"), testing::Not(HasSubstr("0815"))));
+TEST(ResourceDocumentsTest, ARefusalNamesTheFieldAndNotItsValue) {
+  for (const auto& [value, path] : {std::pair("{pin: 0815}", "pin"),
+                                    {"{pullSecret: {pins: [1, 0815]}}", "pullSecret.pins.1"},
+                                    {"[{value: 0815, name: DB_PASSWORD}]", "0.value"}}) {
+    EXPECT_THAT(WithValue(value), AllOf(StartsWith("f:4: the value of spec.v." + std::string(path)),
+                                        testing::Not(HasSubstr("0815"))));
   }
 }
 
