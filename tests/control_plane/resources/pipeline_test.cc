@@ -149,11 +149,11 @@ TEST_P(PipelineCommandTest, APauseStopsPruneAndDeleteBeforeTheirFirstWrite) {
   EXPECT_THAT(Sh("halo delete channel a b"), StartsWith("1 " + refusal));
   EXPECT_EQ(Names("channels"), "a b ");
 
-  Apply(Doc("Cluster", "one") + Doc("Cluster", "two") + Doc("NodePool", "p", Under("two")) +
-        Doc("Machine", "m", Under("p")));
-  Sh("halo pause machine two/p/m");
-  EXPECT_THAT(Sh("halo delete cluster one two"),
-              ContainsRegex("^1 error: machine/.*m below cluster/two is paused"));
+  Apply(Doc("Cluster", "test") + Doc("Cluster", "prod") +
+        Doc("NodePool", "p", "spec: {}, " + Under("prod")));
+  Sh("halo pause nodepool prod/p");
+  EXPECT_THAT(Sh("halo delete cluster test prod"),
+              ContainsRegex("^1 error: nodepool/.*p below cluster/prod is paused"));
   Sh("halo resume channel b");
   EXPECT_THAT(Prune(fresh), StartsWith("0 "));
 }

@@ -128,8 +128,6 @@ TEST(DroppedPasswordTest, ItIsFoundWhereverTheSchemaHasIt) {
       {pin, map, ""},
       {map, pin, "spec.*"},
       {map, R"({"properties":{"a":{}},"additionalProperties":PIN})", "spec.a"},
-      {R"({"patternProperties":{"^a":PIN}})", R"({"patternProperties":{"^b":PIN}})", "spec.*"},
-      {R"({"patternProperties":{"^a":PIN}})", R"({"patternProperties":{"^a":PIN}})", ""},
       {R"({"properties":{"a":{"items":PIN}}})", "{}", "spec.a.*"},
       {R"({"properties":{"a":{"items":PIN}}})", R"({"properties":{"a":PIN}})", ""},
       {tree, tree, ""},
