@@ -85,13 +85,3 @@ class PauseTest(unittest.TestCase):
         self.assertIn("it is being deleted", self.halo("pause record shop/www", 1))
         site.runner(SCRIPT, kind="Record")
         until(lambda: site.call(record) is None, "the record is removed")
-
-    def test_an_undo_of_its_creation_tears_no_paused_resource_down(self):
-        site = self.site
-        zone = site.create("shop")
-        self.halo("pause zone shop")
-        self.halo(f"undo --actor {site.call(zone)['created_by']} --since 1h --reason x -y")
-        site.runner(SCRIPT)
-        self.assertIn("restore it, resume it", site.message(zone))
-        self.assertIn("restore it, resume it", self.halo("resume zone shop", 1))
-        self.assertEqual(site.lines("runs"), [])

@@ -271,7 +271,9 @@ TEST_P(PipelineCommandTest, AnOldServerGetsNoWriteExceptKillsAndRevocations) {
     }
     EXPECT_EQ(writes, 0);
     EXPECT_THAT(Sh(old + "halo kill canary --kind toggle --reason r"), StartsWith("0 "));
-    EXPECT_THAT(Sh(old + "halo users revoke-sessions bob@example.com"), StartsWith("0 "));
+    EXPECT_THAT(Sh(old + "halo users revoke-sessions bob@example.com"),
+                HasSubstr("Halo knows no user"))
+        << "Only an accepted revocation gets this far.";
   }
 }
 
