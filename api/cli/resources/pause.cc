@@ -112,8 +112,7 @@ absl::Status CheckNoneIsPaused(ResourceClient& client, const JsonArray& doomed) 
   Found paused;
   if (std::ranges::any_of(doomed, may_own)) {
     ASSIGN_OR_RETURN(const Selector selector, Selector::Parse(std::string(kPausedLabel) + "=true"));
-    ASSIGN_OR_RETURN(paused,
-                     client.List("resources", {.search = selector.Search(), .is_brief = true}));
+    ASSIGN_OR_RETURN(paused, client.List("resources", {.search = selector.Search()}));
   }
   const auto refuse = [](const std::string& who) {
     return absl::FailedPreconditionError(
@@ -123,9 +122,10 @@ absl::Status CheckNoneIsPaused(ResourceClient& client, const JsonArray& doomed) 
     if (IsPaused(one) && !IsDeleting(one)) {
       return refuse(LabelOf(one));
     }
-    const std::string below = TextAt(one, "href") + "/";
+    // The path of a resource has the ids of all its owners.
+    const std::string below = "/" + TextAt(one, "id") + "/";
     for (const JsonValue& other : paused.items) {
-      if (!IsDeleting(other) && TextAt(other, "href").starts_with(below)) {
+      if (!IsDeleting(other) && TextAt(other, "href").find(below) != std::string::npos) {
         return refuse(LabelOf(other) + " below " + LabelOf(one));
       }
     }

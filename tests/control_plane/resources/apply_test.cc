@@ -120,7 +120,7 @@ TEST_P(ResourceCopyTest, TheYamlOfGetAppliesHereAndElsewhere) {
 TEST_P(ResourceCommandTest, AMistakeInAnyDocumentChangesNothing) {
   Serve();
   const std::pair<std::string, std::string> cases[] = {
-      {Doc("Channel", "b", "spec: {v: no}"), "spec.v is a boolean in YAML 1.1"},
+      {Doc("Channel", "b", "spec: {v: no}"), "the value of spec.v is a boolean in YAML 1.1"},
       {Doc("Chanel", "b"), "the server has no kind \"Chanel\"; it has Cluster, NodePool"},
       {Doc("Channel", "first"), "channel/first is described twice; the first is at in.yaml:1"},
       {Doc("Channel", "b", "labels: {}"), "the resource needs a spec"},
