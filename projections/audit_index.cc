@@ -218,15 +218,14 @@ std::vector<std::uint64_t> AuditIndex::Candidates(const AuditFilter& filter, std
       (filter.action && !may_be_in_block(action)) || (filter.target && !may_be_in_block(target))) {
     return {};
   }
-  const auto may_be_actor = [&, &named = named_actors_](std::uint32_t actor) {
-    return !filter.actor || std::ranges::count(actors, actor) > 0 ||
-           (takes_unnamed && !named.contains(actor));
-  };
   std::vector<std::uint64_t> found;
   for (std::uint64_t seq = first; seq <= last; ++seq) {
     const Keys& keys = block.entries[seq - start];
+    const std::uint32_t actor = keys.values[0];
     if (may_have_words(keys) && (!filter.action || keys.values[1] == action) &&
-        (!filter.target || keys.values[2] == target) && may_be_actor(keys.values[0])) {
+        (!filter.target || keys.values[2] == target) &&
+        (!filter.actor || std::ranges::count(actors, actor) > 0 ||
+         (takes_unnamed && !named_actors_.contains(actor)))) {
       found.push_back(seq);
     }
   }

@@ -129,8 +129,9 @@ engine::JsonValue MaskOf(const engine::JsonValue& value, const SensitiveWords& w
 
 const engine::JsonValue& MaskAt(const engine::JsonValue& mask, std::string_view key) {
   static const engine::JsonValue none;
+  static const engine::JsonValue whole = kHidden;
   if (!mask.is_object()) {
-    return mask;
+    return mask.is_null() ? none : whole;
   }
   const engine::JsonValue* inner = mask.get_object().if_contains(key);
   return inner == nullptr ? none : *inner;
