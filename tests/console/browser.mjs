@@ -100,7 +100,7 @@ class Tab {
   async settle() {
     await this.sees('Live', '.live');
     await this.page.evaluate(async () => {
-      const { shown } = await import('/console/lib/loader.js');
+      const { shown } = await import('/console/frame/loader.js');
       const { isWaiting } = await import('/console/lib/steady.js');
       while (shown.isLoading || isWaiting()) await new Promise((done) => setTimeout(done, 10));
     });

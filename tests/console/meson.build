@@ -11,3 +11,7 @@ test('console', find_program('env'), args: ['node', files('run.mjs'), meson.curr
         'HALO_TEST_LONG_CODE': 'api/control/console/:tests/console/'},
   protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 450, priority: 1,
   depends: [halo_server, halo, outside_files])
+
+# The imports of the console's modules. It reads only the sources.
+test('console_imports', python, args: [files('../run_unittest.py'), meson.current_source_dir()],
+  protocol: 'gtest', suite: ['tidy', 'quick'])

@@ -410,6 +410,8 @@ export const READING_ACTIONS = { 'shared/audit_search.js': 1 };
  * the table above must reach. It leaves out only logging in and out, which have no target.
  */
 export const WRITING_CALLS = {
+  'frame/frame.js': 1,
+  'frame/login.js': 1,
   'lib/api.js': 2,
   'pages/approvals.js': 2,
   'pages/cli_login.js': 2,
@@ -430,6 +432,4 @@ export const WRITING_CALLS = {
   'shared/resource_undo.js': 2,
   'shared/revocations.js': 1,
   'shared/sessions.js': 1,
-  'ui/frame.js': 1,
-  'ui/login.js': 1,
 };

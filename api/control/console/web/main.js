@@ -1,16 +1,16 @@
 // Starts the console: the login card, or the frame around the current page.
 
+import { frame, showRing } from './frame/frame.js';
+import { onKey } from './frame/keyboard.js';
+import { load, noteChanges, shown } from './frame/loader.js';
+import { loginCard } from './frame/login.js';
 import { ROOT } from './lib/address.js';
 import { get } from './lib/api.js';
 import { find, render } from './lib/dom.js';
 import { drafts, staysForDraft, unsavedDraft } from './lib/drafts.js';
 import { follow, stopFollowing } from './lib/live.js';
-import { load, noteChanges, shown } from './lib/loader.js';
 import { on, paint, state, stored } from './lib/state.js';
 import { watchPointer } from './lib/steady.js';
-import { frame, showRing } from './ui/frame.js';
-import { onKey } from './ui/keyboard.js';
-import { loginCard } from './ui/login.js';
 import { failedStart } from './ui/states.js';
 import { closeFailures } from './ui/toast.js';
 

@@ -42,6 +42,8 @@ interface PageModule {
   pollMs?: number;
   load(route: Route): Promise<View>;
 }
+/** The functions that import the pages' modules, by the page's path. */
+type PageImports = Record<string, () => Promise<PageModule>>;
 type Feature = keyof Api['ServerFeatures'];
 interface Page {
   path: string;
@@ -54,8 +56,6 @@ interface Page {
   feature?: Feature;
   /** The path of the page that stands for this one in the menu. */
   tabOf?: string;
-  list(): Promise<PageModule>;
-  detail?(): Promise<PageModule>;
   detailPath?: string;
 }
 interface Column<Row> {
@@ -163,6 +163,23 @@ interface Revision {
   action: 'create' | 'patch' | 'delete' | 'remove';
   resource?: Resource;
   removal?: { cause: string; reason?: string };
+}
+/** A removed resource has only its history and its `last` state. */
+interface ResourceDetail {
+  id: string;
+  name: string;
+  resource: Resource | undefined;
+  last: Resource | undefined;
+  revisions: Paged<Revision>;
+  etag: string;
+  waits: Api['AdapterWait'][];
+}
+/** The kind and the tenant that a list of resources shows, and the other choices. */
+interface ResourceScope {
+  kind: Api['KindSummary'];
+  kinds: Api['KindSummary'][];
+  tenant?: string;
+  known: Api['TenantList'];
 }
 interface Items<Item> {
   items: Item[];

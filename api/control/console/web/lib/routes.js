@@ -1,4 +1,4 @@
-// Every page, in the groups of the menu. A page's code loads when it is first opened.
+// Every page, in the groups of the menu. `pages/index.js` has their modules.
 
 import { may, state } from './state.js';
 
@@ -7,22 +7,8 @@ const GROUPS = [
   {
     title: '',
     pages: [
-      {
-        path: '',
-        title: 'Overview',
-        key: 'o',
-        needs: 'browse',
-        list: () => import('../pages/overview.js'),
-      },
-      {
-        path: 'resources',
-        title: 'Resources',
-        key: 'r',
-        needs: 'browse',
-        feature: 'resources',
-        list: () => import('../pages/resources.js'),
-        detail: () => import('../pages/resource.js'),
-      },
+      { path: '', title: 'Overview', key: 'o', needs: 'browse' },
+      { path: 'resources', title: 'Resources', key: 'r', needs: 'browse', feature: 'resources' },
       {
         path: 'kinds',
         tabOf: 'resources',
@@ -30,22 +16,13 @@ const GROUPS = [
         key: 'w',
         needs: 'browse',
         feature: 'resources',
-        list: () => import('../pages/kinds.js'),
-        detail: () => import('../pages/kind.js'),
       },
     ],
   },
   {
     title: 'Delivery',
     pages: [
-      {
-        path: 'kills',
-        title: 'Kill switches',
-        key: 'k',
-        needs: 'read',
-        feature: 'kills',
-        list: () => import('../pages/kills.js'),
-      },
+      { path: 'kills', title: 'Kill switches', key: 'k', needs: 'read', feature: 'kills' },
       {
         path: 'experiments',
         title: 'Experiments',
@@ -53,8 +30,6 @@ const GROUPS = [
         needs: 'read',
         needsPolicy: true,
         feature: 'experiments',
-        list: () => import('../pages/experiments.js'),
-        detail: () => import('../pages/experiment.js'),
       },
       {
         path: 'toggles',
@@ -63,8 +38,6 @@ const GROUPS = [
         needs: 'read',
         needsPolicy: true,
         feature: 'toggles',
-        list: () => import('../pages/toggles.js'),
-        detail: () => import('../pages/toggle.js'),
       },
       {
         path: 'rollouts',
@@ -73,8 +46,6 @@ const GROUPS = [
         needs: 'read',
         needsPolicy: true,
         feature: 'rollouts',
-        list: () => import('../pages/rollouts.js'),
-        detail: () => import('../pages/rollout.js'),
       },
       {
         path: 'releases',
@@ -83,16 +54,8 @@ const GROUPS = [
         needs: 'read',
         needsPolicy: true,
         feature: 'releases',
-        list: () => import('../pages/releases.js'),
       },
-      {
-        path: 'effects',
-        title: 'PRs and messages',
-        key: 'f',
-        needs: 'read',
-        feature: 'effects',
-        list: () => import('../pages/effects.js'),
-      },
+      { path: 'effects', title: 'PRs and messages', key: 'f', needs: 'read', feature: 'effects' },
       {
         path: 'policy',
         title: 'Policy',
@@ -100,7 +63,6 @@ const GROUPS = [
         needs: 'read',
         needsPolicy: true,
         feature: 'policy',
-        list: () => import('../pages/policy.js'),
       },
     ],
   },
@@ -114,18 +76,8 @@ const GROUPS = [
         key: 'd',
         needs: 'read',
         feature: 'devices',
-        list: () => import('../pages/fleet.js'),
-        detail: () => import('../pages/device.js'),
       },
-      {
-        path: 'users',
-        title: 'Users',
-        key: 'u',
-        needs: 'read',
-        feature: 'devices',
-        list: () => import('../pages/users.js'),
-        detail: () => import('../pages/user.js'),
-      },
+      { path: 'users', title: 'Users', key: 'u', needs: 'read', feature: 'devices' },
       {
         path: 'directory',
         tabOf: 'users',
@@ -133,8 +85,6 @@ const GROUPS = [
         key: 'y',
         needs: 'read',
         feature: 'directory',
-        list: () => import('../pages/directory.js'),
-        detail: () => import('../pages/group.js'),
       },
       {
         path: 'budgets',
@@ -143,8 +93,6 @@ const GROUPS = [
         needs: 'read',
         needsPolicy: true,
         feature: 'budgets',
-        list: () => import('../pages/budgets.js'),
-        detail: () => import('../pages/budget.js'),
       },
     ],
   },
@@ -158,99 +106,40 @@ const GROUPS = [
         needs: 'approve',
         needsPolicy: true,
         feature: 'requests',
-        list: () => import('../pages/approvals.js'),
       },
-      {
-        path: 'tokens',
-        title: 'Service tokens',
-        key: 'n',
-        needs: 'admin',
-        list: () => import('../pages/tokens.js'),
-      },
+      { path: 'tokens', title: 'Service tokens', key: 'n', needs: 'admin' },
       {
         path: 'revocations',
         title: 'Revoked credentials',
         key: 'v',
         needs: 'admin',
         feature: 'credentials',
-        list: () => import('../pages/revocations.js'),
       },
-      {
-        path: 'audit',
-        title: 'Audit log',
-        key: 'a',
-        needs: 'audit',
-        list: () => import('../pages/audit.js'),
-      },
-      {
-        path: 'sinks',
-        title: 'Audit export',
-        key: 'x',
-        needs: 'audit',
-        feature: 'auditExport',
-        list: () => import('../pages/sinks.js'),
-      },
+      { path: 'audit', title: 'Audit log', key: 'a', needs: 'audit' },
+      { path: 'sinks', title: 'Audit export', key: 'x', needs: 'audit', feature: 'auditExport' },
     ],
   },
   {
     title: 'Engine',
     pages: [
-      {
-        path: 'replicas',
-        title: 'Replicas',
-        key: 'c',
-        needs: 'admin',
-        list: () => import('../pages/replicas.js'),
-      },
-      {
-        path: 'streams',
-        title: 'Streams',
-        key: 'm',
-        needs: 'admin',
-        list: () => import('../pages/streams.js'),
-        detail: () => import('../pages/stream.js'),
-      },
+      { path: 'replicas', title: 'Replicas', key: 'c', needs: 'admin' },
+      { path: 'streams', title: 'Streams', key: 'm', needs: 'admin' },
     ],
   },
   {
     title: 'Personal',
     pages: [
-      {
-        path: 'kiosk',
-        title: 'My tools',
-        key: 'h',
-        feature: 'devices',
-        list: () => import('../pages/home.js'),
-      },
-      {
-        path: 'debug',
-        title: 'My assignment',
-        key: 'i',
-        needsPolicy: true,
-        feature: 'policy',
-        list: () => import('../pages/assignment.js'),
-      },
+      { path: 'kiosk', title: 'My tools', key: 'h', feature: 'devices' },
+      { path: 'debug', title: 'My assignment', key: 'i', needsPolicy: true, feature: 'policy' },
     ],
   },
 ];
 
 /** The menu leaves these out. @type {Page[]} */
 const UNLISTED = [
-  { path: 'cli', title: 'Command line', key: '', list: () => import('../pages/cli_login.js') },
-  {
-    path: 'features',
-    title: 'Features',
-    key: '',
-    needs: 'read',
-    list: () => import('../pages/features.js'),
-  },
-  {
-    path: 'transactions',
-    title: 'Transactions',
-    key: '',
-    needs: 'admin',
-    list: () => import('../pages/transaction.js'),
-  },
+  { path: 'cli', title: 'Command line', key: '' },
+  { path: 'features', title: 'Features', key: '', needs: 'read' },
+  { path: 'transactions', title: 'Transactions', key: '', needs: 'admin' },
 ];
 
 const LISTED = GROUPS.flatMap((group) => group.pages);

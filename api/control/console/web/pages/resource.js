@@ -100,12 +100,11 @@ const conditions = (waits, all = []) =>
     { otherwise: empty('It has no conditions.') },
   );
 
-/** @typedef {import('../shared/resource_detail.js').Detail} Detail */
 /**
  * @typedef {object} Version
  * @property {Resource} resource
  * @property {AdapterReport[]} reports
- * @property {Detail['waits']} waits
+ * @property {ResourceDetail['waits']} waits
  * @property {import('../shared/resource_tree.js').Tree} tree
  */
 
@@ -130,7 +129,7 @@ const body = ({ resource, reports, waits, tree }, kinds, history, { point, first
     [resourceFacts(resource, tree.owners, point), history],
   );
 
-/** @param {Detail} detail @param {Resource} [shown] */
+/** @param {ResourceDetail} detail @param {Resource} [shown] */
 const historyPart = (detail, shown) => part('History', null, resourceHistory(detail, shown));
 
 /** @param {string} name @param {string} [kind] @param {string} [point] */
@@ -159,7 +158,7 @@ function changesSince(earlier, current) {
 }
 
 /**
- * @param {Detail} detail @param {Api['KindSummary'][]} kinds @param {string} point
+ * @param {ResourceDetail} detail @param {Api['KindSummary'][]} kinds @param {string} point
  * @returns {Promise<View>}
  */
 async function loadPast(detail, kinds, point) {

@@ -57,15 +57,6 @@ import { loadRemoved } from './resources_removed.js';
 export const lists = ['resources', 'kinds'];
 
 /** @typedef {import('../shared/resource_rows.js').Row} Row */
-/** @typedef {import('../shared/resource_detail.js').Detail} Detail */
-
-/**
- * @typedef {object} Scope The chosen kind and tenant, and the other choices.
- * @property {Api['KindSummary']} kind
- * @property {Api['KindSummary'][]} kinds
- * @property {string} [tenant]
- * @property {Api['TenantList']} known
- */
 
 /** @param {Api['KindSummary']} kind */
 const nounOf = ({ kind }) => (kind === ALL_KINDS ? 'resource' : kindName(kind));
@@ -151,7 +142,7 @@ function matrix(rows, owners, kind, { show, sort = 'name', as_of: point }) {
   ];
 }
 
-/** @param {Detail} detail @param {Owners} owners */
+/** @param {ResourceDetail} detail @param {Owners} owners */
 const preview = (detail, owners) =>
   h(
     'section.preview.stack',
@@ -206,7 +197,7 @@ const search = (...chips) =>
     chips,
   );
 
-/** @param {Scope} scope @param {string} [point] */
+/** @param {ResourceScope} scope @param {string} [point] */
 const kindTabs = ({ kinds, kind, tenant }, point) =>
   tabs(
     'Kinds',
@@ -220,7 +211,7 @@ const kindTabs = ({ kinds, kind, tenant }, point) =>
 
 /**
  * The counts of `kinds` and the list of pending resources know only the present.
- * @param {Scope} scope
+ * @param {ResourceScope} scope
  * @param {Route['query']} asked @param {string} point @returns {Promise<View>}
  */
 async function loadPast(scope, { q, sort }, point) {
@@ -250,11 +241,11 @@ async function loadPast(scope, { q, sort }, point) {
 
 const toKinds = () => h('a.btn', { href: href('kinds') }, 'Kinds');
 
-/** @param {Scope} scope */
+/** @param {ResourceScope} scope */
 const newButton = ({ kind, kinds, tenant }) =>
   offeredKinds(kinds).includes(kind) && createButton(kind, kinds, tenant);
 
-/** @param {Scope} scope */
+/** @param {ResourceScope} scope */
 const noResources = (scope) =>
   empty(
     `There are no ${pluralName(scope.kind)}.`,
@@ -265,7 +256,7 @@ const noResources = (scope) =>
             'Ask an administrator whether it is in use here.',
   );
 
-/** @param {Scope} scope */
+/** @param {ResourceScope} scope */
 function totals({ kind, tenant }) {
   const { total, pending, failed } = kind;
   return [
@@ -290,7 +281,7 @@ const closedTenant = (tenant) => [
   ),
 ];
 
-/** @param {Omit<Scope, 'kind'>} scope @param {string} [name] The kind in the address. */
+/** @param {Omit<ResourceScope, 'kind'>} scope @param {string} [name] The kind in the address. */
 const closedKind = ({ tenant, known }, name) => [
   head('Resources', null, tenantChoice(known, tenant), toKinds()),
   name
@@ -303,7 +294,7 @@ const closedKind = ({ tenant, known }, name) => [
 
 /**
  * Returns the rows, and the kind with the counts of the search.
- * @param {Scope} scope @param {Route['query']} query
+ * @param {ResourceScope} scope @param {Route['query']} query
  */
 async function loadFound(scope, query) {
   const search = searchOf(query.q);
@@ -315,7 +306,7 @@ async function loadFound(scope, query) {
 const expected = (code) => (/** @type {Error} */ error) =>
   statusOf(error) === code ? error : Promise.reject(error);
 
-/** @param {Scope} scope @param {Route['query']} query @returns {Promise<View>} */
+/** @param {ResourceScope} scope @param {Route['query']} query @returns {Promise<View>} */
 async function loadPresent(scope, query) {
   const { kind, tenant, known } = scope;
   const [result, detail] = await Promise.all([

@@ -39,7 +39,7 @@ async function loadRemovedOwners(resources) {
   return found.length ? new Map([...owners, ...(await loadRemovedOwners(found))]) : owners;
 }
 
-/** @param {import('./resources.js').Scope} scope @returns {Promise<View>} */
+/** @param {ResourceScope} scope @returns {Promise<View>} */
 export async function loadRemoved({ kind, tenant, known }) {
   const list = await loadPaged(
     'removed',

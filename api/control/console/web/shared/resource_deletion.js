@@ -87,7 +87,7 @@ async function askDelete(resource, etag, now) {
   });
 }
 
-/** @param {Resource} resource @param {import('./resource_detail.js').Detail} detail */
+/** @param {Resource} resource @param {ResourceDetail} detail */
 export const deleteButtons = (resource, { etag }) => [
   mayEdit(resource) &&
     (!resource.delete_after || resource.delete_refusal) &&
@@ -120,7 +120,7 @@ export function deletionNotice(resource) {
   );
 }
 
-/** @param {Resource} resource @param {import('./resource_detail.js').Detail} detail */
+/** @param {Resource} resource @param {ResourceDetail} detail */
 async function askForceDelete(resource, { etag, waits }) {
   const { id, name, kind, href: path } = resource;
   const children = await readChildren(resource);
@@ -150,7 +150,7 @@ async function askForceDelete(resource, { etag, waits }) {
 
 /**
  * Only a resource that is being deleted can be forced.
- * @param {Resource} resource @param {import('./resource_detail.js').Detail} detail
+ * @param {Resource} resource @param {ResourceDetail} detail
  */
 export const forceDeleteButton = (resource, detail) =>
   may('admin') && action('Force-delete…', () => askForceDelete(resource, detail), { look: 'bad' });

@@ -15,7 +15,7 @@ import { tenantOf } from './tenants.js';
 
 const DEEDS = { create: 'Created', patch: 'Changed', delete: 'Deleted', remove: 'Removed' };
 
-/** A removed resource has only its history and its `last` state. @param {string} id */
+/** @param {string} id @returns {Promise<ResourceDetail>} */
 export async function loadResource(id) {
   /** @type {Revision | undefined} */
   let newest;
@@ -42,9 +42,7 @@ export async function loadResource(id) {
   return { id, name, resource, last, revisions, etag, waits: pending.items[0]?.waitsFor ?? [] };
 }
 
-/** @typedef {Awaited<ReturnType<typeof loadResource>>} Detail */
-
-/** @param {Pick<Detail, 'resource' | 'waits'>} detail */
+/** @param {Pick<ResourceDetail, 'resource' | 'waits'>} detail */
 export function standing({ resource, waits }, isPast = false) {
   if (!resource) return status('off', 'Removed');
   const [state, word] = resourceState(resource, waits, isPast);
@@ -97,7 +95,10 @@ const deletionOutlook = (resource) =>
 const versionOf = (one) =>
   [one.generation, one.updated_time, one.delete_after, one.delete_refusal].join();
 
-/** @param {Detail} detail @param {Resource} [shown] The state that a page of the past shows. */
+/**
+ * @param {ResourceDetail} detail
+ * @param {Resource} [shown] The state that a page of the past shows.
+ */
 export const resourceHistory = (detail, shown) =>
   paged(
     detail.revisions,

@@ -162,7 +162,7 @@ const cancelDeletion = (id, etag, reason) =>
     return cancelDeletion(id, revisions[0].etag, reason);
   });
 
-/** @param {import('./resource_detail.js').Detail} detail */
+/** @param {ResourceDetail} detail */
 const askCancelDeletion = ({ id, name, etag }) =>
   ask({
     title: `Cancel the deletion of ${name}?`,
@@ -222,18 +222,18 @@ export const revertButton = (earlier, look) =>
   !earlier.deleted_time &&
   action('Revert…', () => askReturn(earlier), { look, of: fullName(earlier) });
 
-/** @param {import('./resource_detail.js').Detail} detail */
+/** @param {ResourceDetail} detail */
 export const restoreButton = ({ id, etag, last }) =>
   mayEdit(last) && action('Restore…', () => askRestore(id, etag), { look: 'go' });
 
-/** @param {import('./resource_detail.js').Detail} detail */
+/** @param {ResourceDetail} detail */
 export const cancelDeletionButton = (detail) =>
   mayEdit(detail.last) &&
   action('Cancel deletion…', () => askCancelDeletion(detail), { look: 'go' });
 
 /**
  * @param {Revision} revision
- * @param {import('./resource_detail.js').Detail} detail
+ * @param {ResourceDetail} detail
  */
 export function revisionActions(revision, { resource: current, etag, last }) {
   const { resource, removal } = revision;

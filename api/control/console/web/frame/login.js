@@ -5,8 +5,8 @@ import { UNVERSIONED, post } from '../lib/api.js';
 import { h, valuesOf } from '../lib/dom.js';
 import { unsavedDraft } from '../lib/drafts.js';
 import { paint, signal, stored } from '../lib/state.js';
-import { empty, field, mistake } from './parts.js';
-import { brand, explain } from './states.js';
+import { empty, field, mistake } from '../ui/parts.js';
+import { brand, explain } from '../ui/states.js';
 
 /** @param {Api['LoginMethods']} methods @param {boolean} hasEnded @returns {View} */
 export function loginCard({ oidc, token }, hasEnded) {

@@ -8,7 +8,7 @@ import { may } from '../lib/state.js';
 let afterG = false;
 
 export async function showKeys() {
-  const { ask } = await import('./dialog.js');
+  const { ask } = await import('../ui/dialog.js');
   const keys = [
     ...(may('browse') ? [['/', 'Search']] : []),
     ['j', 'Next row'],

@@ -5,8 +5,8 @@ import { get } from '../lib/api.js';
 import { find, h, inputOf } from '../lib/dom.js';
 import { tenantText } from '../lib/format.js';
 import { may, paint, state } from '../lib/state.js';
-import { icon } from './parts.js';
-import { explain } from './states.js';
+import { icon } from '../ui/parts.js';
+import { explain } from '../ui/states.js';
 
 let typed = '';
 /** @typedef {Api['SearchResult'] & {owner?: string}} Result */

@@ -4,16 +4,16 @@ import { currentRoute, href } from '../lib/address.js';
 import { UNVERSIONED, post } from '../lib/api.js';
 import { find, h } from '../lib/dom.js';
 import { capital, clock, count, grantText, number } from '../lib/format.js';
-import { shown } from '../lib/loader.js';
 import { mayOpen, menu, pageAt } from '../lib/routes.js';
 import { may, signal, state, stored } from '../lib/state.js';
 import { isWaiting, showWaiting, steady } from '../lib/steady.js';
+import { icon, link, note, quote, say, status, time } from '../ui/parts.js';
+import { brand, explain, tryAgain } from '../ui/states.js';
+import { toastFailure } from '../ui/toast.js';
 import { demoBanner } from './demo.js';
 import { showKeys } from './keyboard.js';
-import { icon, link, note, quote, say, status, time } from './parts.js';
+import { shown } from './loader.js';
 import { search } from './search.js';
-import { brand, explain, tryAgain } from './states.js';
-import { toastFailure } from './toast.js';
 
 const root = document.documentElement;
 

@@ -1,12 +1,13 @@
 // Loads the page at the current address, and loads it again when its lists change.
 
+import { currentRoute, href } from '../lib/address.js';
+import { get, statusOf } from '../lib/api.js';
+import { find } from '../lib/dom.js';
+import { count } from '../lib/format.js';
+import { isOpen, pageAt } from '../lib/routes.js';
+import { may, paint, state } from '../lib/state.js';
+import { importPage } from '../pages/index.js';
 import { closedPage, failedPage, loadingPage } from '../ui/states.js';
-import { currentRoute, href } from './address.js';
-import { get, statusOf } from './api.js';
-import { find } from './dom.js';
-import { count } from './format.js';
-import { isOpen, pageAt } from './routes.js';
-import { may, paint, state } from './state.js';
 
 export const shown = {
   /** The address without its query. */
@@ -78,7 +79,7 @@ async function loadCounts() {
 async function moduleAt(route) {
   const page = pageAt(route);
   if (!page || !isOpen(page)) return { lists: [], load: async () => () => closedPage(page) };
-  return (route.id && page.detail ? page.detail() : page.list()).catch(() => {
+  return importPage(page, route).catch(() => {
     importFailed = true;
     throw new Error('The server did not answer');
   });

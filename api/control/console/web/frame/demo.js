@@ -2,7 +2,7 @@
 
 import { h } from '../lib/dom.js';
 import { state } from '../lib/state.js';
-import { icon } from './parts.js';
+import { icon } from '../ui/parts.js';
 
 export const demoBanner = () =>
   state.me.org === 'halo-demo' &&
