@@ -217,6 +217,9 @@ struct News {
   bool needs_proof = false;
 };
 
+// A commit that was sent longer ago than this no longer shows that its server is the primary.
+inline constexpr Duration kProofLifetime = std::chrono::seconds(1);
+
 using NewsSink = std::function<absl::Status(const News& news)>;
 
 // What a writer wants to know under the lock.

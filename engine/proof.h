@@ -20,9 +20,6 @@
 
 namespace engine::inline libhalo {
 
-// A commit that was sent longer ago than this no longer shows that its server is the primary.
-inline constexpr Duration kProofLifetime = std::chrono::seconds(1);
-
 // Thread-safe. Never blocks.
 class Proof {
  public:

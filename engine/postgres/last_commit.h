@@ -8,7 +8,6 @@
 #include "engine/base/guard.h"
 #include "engine/base/mutex.h"
 #include "engine/journal.h"
-#include "engine/proof.h"
 
 namespace engine::postgres::inline libhalo {
 

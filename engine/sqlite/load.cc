@@ -10,7 +10,6 @@
 #include "engine/base/guard.h"
 #include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
-#include "engine/lineage.h"
 #include "engine/sqlite/directory.h"
 #include "engine/sqlite/head_mark.h"
 #include "engine/sqlite/journal_tables.h"
