@@ -1,7 +1,6 @@
 #include "engine/history.h"
 
 #include <algorithm>
-#include <atomic>
 #include <optional>
 #include <vector>
 
@@ -9,12 +8,11 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "engine/row_damage.h"
 #include "engine/stream_name.h"
 
 namespace engine::inline libhalo {
 namespace {
-
-std::atomic<std::uint64_t> changes = 0;
 
 // What the store has at the position of a cursor.
 struct Compared {
@@ -151,21 +149,6 @@ absl::Status CheckHeads(Journal& journal, std::span<Follower* const> followers, 
     RETURN_IF_ERROR(CheckStopped(journal, *followers[i], *views[i], tails, deadline));
   }
   return absl::OkStatus();
-}
-
-void ReportHistoryChange(const std::string& stream, const StreamCursor& known,
-                         std::optional<Digest> stored, const Origin& origin) {
-  changes.fetch_add(1, std::memory_order_relaxed);
-  Log(Severity::kError, "history changed",
-      {{"stream", stream},
-       {"position", Raw(known.position)},
-       {"digest", ToHex(Raw(known.digest))},
-       {"store_digest", stored.has_value() ? ToHex(Raw(*stored)) : "none"},
-       {"origin", origin.id}});
-}
-
-std::uint64_t HistoryChanges() {
-  return changes.load(std::memory_order_relaxed);
 }
 
 }  // namespace engine::inline libhalo

@@ -12,7 +12,6 @@
 
 #pragma once
 
-#include <cstdint>
 #include <span>
 
 #include <absl/status/status.h>
@@ -38,12 +37,5 @@ absl::Status ConfirmHistory(Journal& journal, Follower& follower, Deadline deadl
 // one by now is not damaged but has another history: it is rebuilt. Blocks. Fails as Journal::Tails
 // and ReadStream do.
 absl::Status CheckHeads(Journal& journal, std::span<Follower* const> followers, Deadline deadline);
-
-// Logs and counts that the store has another row than `known` at its position, or none.
-void ReportHistoryChange(const std::string& stream, const StreamCursor& known,
-                         std::optional<Digest> stored, const Origin& origin);
-
-// How many streams were found with another history, in this process.
-std::uint64_t HistoryChanges();
 
 }  // namespace engine::inline libhalo

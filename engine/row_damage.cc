@@ -1,13 +1,18 @@
 #include "engine/row_damage.h"
 
+#include <atomic>
 #include <charconv>
 
+#include "engine/base/bytes.h"
 #include "engine/base/guard.h"
+#include "engine/base/logging.h"
 
 namespace engine::inline libhalo {
 namespace {
 
 constexpr char kPositionPayload[] = "halo/position";
+
+std::atomic<std::uint64_t> history_changes = 0;
 
 absl::Status DamageAt(StreamId stream, Position position, std::string_view what) {
   return WithDamagedPosition(
@@ -57,6 +62,21 @@ absl::Status CheckFollows(const Record& row, Position before, Digest digest) {
     return Damage(row, "previous is not before it");
   }
   return absl::OkStatus();
+}
+
+void ReportHistoryChange(const std::string& stream, const StreamCursor& known,
+                         std::optional<Digest> stored, const Origin& origin) {
+  history_changes.fetch_add(1, std::memory_order_relaxed);
+  Log(Severity::kError, "history changed",
+      {{"stream", stream},
+       {"position", Raw(known.position)},
+       {"digest", ToHex(Raw(known.digest))},
+       {"store_digest", stored.has_value() ? ToHex(Raw(*stored)) : "none"},
+       {"origin", origin.id}});
+}
+
+std::uint64_t HistoryChanges() {
+  return history_changes.load(std::memory_order_relaxed);
 }
 
 }  // namespace engine::inline libhalo

@@ -1,8 +1,10 @@
-// Finds and reports a corrupt row of the journal.
+// Finds and reports a row of the journal that is corrupt, or that belongs to another history.
 
 #pragma once
 
+#include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include <absl/status/status.h>
@@ -23,5 +25,12 @@ std::optional<Position> DamagedPositionOf(const absl::Status& status);
 
 // Fails with Damage unless `row` is sound and is the next one after the row at `before`.
 absl::Status CheckFollows(const Record& row, Position before, Digest digest);
+
+// Logs and counts that the store has another row than `known` at its position, or none.
+void ReportHistoryChange(const std::string& stream, const StreamCursor& known,
+                         std::optional<Digest> stored, const Origin& origin);
+
+// How many streams were found with another history, in this process.
+std::uint64_t HistoryChanges();
 
 }  // namespace engine::inline libhalo

@@ -16,6 +16,7 @@
 #include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
 #include "engine/history.h"
+#include "engine/row_damage.h"
 #include "engine/snapshot_writer.h"
 #include "engine/stream_name.h"
 

@@ -8,7 +8,7 @@
 #include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
 #include "engine/file_head.h"
-#include "engine/history.h"
+#include "engine/row_damage.h"
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/schema.h"
 #include "engine/stream_name.h"

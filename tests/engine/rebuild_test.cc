@@ -10,6 +10,7 @@
 #include "engine/history.h"
 #include "engine/memory/memory.h"
 #include "engine/rebuilder.h"
+#include "engine/row_damage.h"
 #include "tests/support/hooked_journal.h"
 #include "tests/support/logs.h"
 #include "tests/support/poll.h"

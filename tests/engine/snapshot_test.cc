@@ -12,6 +12,7 @@
 #include "engine/history.h"
 #include "engine/history_verifier.h"
 #include "engine/memory/memory.h"
+#include "engine/row_damage.h"
 #include "tests/support/hooked_journal.h"
 #include "tests/support/logs.h"
 #include "tests/support/private_directory.h"

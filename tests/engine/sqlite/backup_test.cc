@@ -7,6 +7,7 @@
 
 #include "engine/base/thread.h"
 #include "engine/history.h"
+#include "engine/row_damage.h"
 #include "tests/engine/sqlite/data_directory.h"
 #include "tests/support/logs.h"
 #include "tests/support/row_builder.h"

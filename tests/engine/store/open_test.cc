@@ -4,6 +4,7 @@
 #include "engine/file/file.h"
 #include "engine/file/restore.h"
 #include "engine/history.h"
+#include "engine/row_damage.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"
 

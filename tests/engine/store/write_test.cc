@@ -1,6 +1,7 @@
 #include <map>
 
 #include "engine/history.h"
+#include "engine/row_damage.h"
 #include "engine/store/table_projection.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/seeded_random.h"
