@@ -32,7 +32,7 @@
 #include "engine/floor_proof.h"
 #include "engine/journal.h"
 #include "engine/projection.h"
-#include "engine/snapshot_format.h"
+#include "engine/snapshot_header.h"
 #include "engine/view.h"
 
 namespace engine::inline libhalo {

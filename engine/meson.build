@@ -52,7 +52,7 @@ public_headers = [
   'follower.h', 'footprint.h', 'history.h', 'history_verifier.h', 'journal.h', 'key_value.h',
   'lease.h', 'memory/memory.h', 'news_page.h', 'postgres/migrate.h', 'postgres/migration_file.h',
   'postgres/postgres.h', 'postgres/query_times.h', 'presence.h', 'projection.h', 'proof.h',
-  'rebuilder.h', 'snapshot.h', 'snapshot_format.h', 'view.h', 'wake_up.h',
+  'rebuilder.h', 'snapshot.h', 'snapshot_format.h', 'snapshot_header.h', 'view.h', 'wake_up.h',
 ]
 engine_objects = []
 foreach part : [base_lib, engine_lib, memory_lib, engine_sqlite_lib, file_lib, migrations_lib,

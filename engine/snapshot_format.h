@@ -17,26 +17,12 @@
 
 #include "engine/journal.h"
 #include "engine/projection.h"
+#include "engine/snapshot_header.h"
 
 namespace engine::inline libhalo {
 
 // The first bytes of a snapshot file.
 inline constexpr std::string_view kSnapshotMagic = "HALOSNAP";
-
-// One stream in a snapshot: where its projection stood, and what it must come to again.
-struct SavedStream {
-  StreamCursor cursor;
-  Tx tx = Tx::kBeforeFirst;        // Of the row at the cursor.
-  Timestamp at;                    // Likewise.
-  std::uint32_t fold_version = 0;  // As ProjectionImage::SavedVersion returns it.
-  std::uint64_t state_digest = 0;
-  friend bool operator==(const SavedStream&, const SavedStream&) = default;
-};
-
-struct SnapshotHeader {
-  Tx tx = Tx::kBeforeFirst;          // The cut: everything up to it, nothing behind it.
-  std::vector<SavedStream> streams;  // Ascending by stream.
-};
 
 // Builds the bytes of one snapshot, piece by piece, so that they need not be in memory at once.
 class SnapshotEncoder {
