@@ -7,7 +7,7 @@
 
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
-#include "engine/store/own_streams.h"
+#include "engine/store/reserved.h"
 
 namespace engine::inline libhalo {
 namespace {

@@ -12,6 +12,7 @@
 #include "engine/store/fetch.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/padding.h"
+#include "engine/store/unique_index_writes.h"
 #include "engine/store/unique_indexes.h"
 
 namespace engine::inline libhalo {

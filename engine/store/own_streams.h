@@ -5,12 +5,9 @@
 
 #include "engine/runtime/runtime.h"
 #include "engine/store.h"
+#include "engine/store/reserved.h"
 
 namespace engine::inline libhalo {
-
-// Numbers from this one on, and names with this prefix, are the store's.
-inline constexpr std::uint32_t kFirstOwnStream = 1'000'000;
-inline constexpr std::string_view kOwnStreamPrefix = "halo-";
 
 inline constexpr StreamId kOwnLineageStream{kFirstOwnStream + 2};
 

@@ -4,17 +4,9 @@
 #pragma once
 
 #include "engine/store/core.h"
+#include "engine/store/reserved.h"
 
 namespace engine::inline libhalo {
-
-// The keys of padding begin with one of these. The second tells all processes of a purge.
-inline constexpr std::string_view kPaddingKey = "halo/padding";
-inline constexpr std::string_view kPurgeKey = "halo/purge";
-
-// The store writes no other tombstone for a key that is missing.
-inline bool IsPadding(const Record& row) {
-  return (row.flags & kTombstone) != 0 && row.previous == Position::kBeforeFirst;
-}
 
 // Returns a record with the `tx` and `at` of the one before the padding, which its key has. The
 // table had no other change between the two. Returns nothing for any other row.

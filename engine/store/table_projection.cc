@@ -7,7 +7,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/store/padding.h"
+#include "engine/store/reserved.h"
 #include "engine/store/rows_builder.h"
 #include "engine/store/user_code.h"
 

@@ -18,13 +18,15 @@ using UniqueIndexes = std::map<std::string, bool>;
 // A key is the name of a table. The payload has a word for each index: `+NAME` if it is in force,
 // and `-NAME` if it has been dropped.
 const StateTable<UniqueIndexes>& UniqueIndexTable();
+std::string TextOfIndexes(const UniqueIndexes& indexes);
+
+bool DeclaresUnique(const TableSpec& table, const std::string& name);
+
+// Returns the change that puts the table's unique indexes in force, or none if they are.
+Changes AddIndexes(const TableSpec& table, const UniqueIndexes* recorded, bool includes_dropped);
 
 // Returns what must be written with a row of `table`: its unique indexes, if a restore has lost
 // their record. Fails with kFailedPrecondition if `table` lacks an index that is in force.
 Decision KeepUniqueIndexes(const TableSpec& table, const Reader& state);
-
-// Puts the unique indexes that the process declares in force, and those that have been dropped only
-// with `includes_dropped`. Fails as a write does.
-absl::Status RecordUniqueIndexes(StoreCore& core, bool includes_dropped);
 
 }  // namespace engine::inline libhalo
