@@ -41,7 +41,7 @@ subdir('examples')
 
 # halo-engine is the library for other programs. docs/library/embedding.md lists the same headers.
 public_headers = [
-  'store.h', 'table.h', 'health.h', 'outcome.h', 'base/log_sink.h', 'checkpoint.h', 'reader.h',
+  'store.h', 'record.h', 'table.h', 'health.h', 'outcome.h', 'base/log_sink.h', 'checkpoint.h', 'reader.h',
   'read_models.h', 'subscription.h', 'flat.h', 'past.h',
   'asio.h', 'beast.h', 'http_status.h',
   'answer_table.h', 'append_check.h', 'audit_chain.h', 'audit_cover.h', 'audit_debts.h',

@@ -9,6 +9,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "engine/base/deadline.h"
 #include "engine/checkpoint.h"
 #include "engine/table.h"
 

@@ -29,7 +29,7 @@
 #include <absl/status/statusor.h>
 
 #include "engine/base/status_macros.h"
-#include "engine/journal.h"
+#include "engine/record.h"
 
 namespace engine::inline libhalo {
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "engine/journal.h"
+#include "engine/record.h"
 
 namespace engine::inline libhalo {
 
