@@ -7,7 +7,6 @@
 
 #pragma once
 
-#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -15,36 +14,14 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
+#include "engine/audit.h"
 #include "engine/journal.h"
 
 namespace engine::inline libhalo {
 
-// What a command says about itself; the rest of the entry is filled in under the lock.
-struct AuditDraft {
-  std::string actor{};
-  std::string action{};  // `resource.create`, `experiment.kill`, ...
-  std::string target{};  // This and the following are omitted from the entry when empty.
-  std::string ip{};
-  std::string request_id{};
-  std::map<std::string, std::string> details{};
-};
-
-struct AuditEntry {
-  Position seq = Position::kBeforeFirst;
-  Timestamp time;
-  AuditDraft what;
-  std::string prev;  // Hash of the entry before, lower-case hexadecimal; empty for the first.
-};
-
 // The canonical bytes. Invalid UTF-8 in any field is replaced by U+FFFD, byte by byte; of keys of
 // `details` that become equal by that, the first in the order of bytes stays.
 std::string EncodeAuditEntry(const AuditEntry& entry);
-
-// The inverse. Fails with kDataLoss when `payload` is not exactly what EncodeAuditEntry gives for
-// some entry whose `prev` is a hash (none for seq 1). Imported chains may spell \b and \f as
-// \u0008 and \u000c and have times of up to nine digits, of which `time` keeps six: a hash is
-// taken over the payload, never over an entry that was encoded again.
-absl::StatusOr<AuditEntry> DecodeAuditEntry(std::string_view payload);
 
 // Lower-case hexadecimal SHA-256 of the payload.
 std::string AuditHash(std::string_view payload);

@@ -9,27 +9,17 @@
 
 #pragma once
 
-#include <cstdint>
-#include <string>
 #include <string_view>
 
 #include <absl/status/status.h>
 
-namespace engine::inline libhalo {
+#include "engine/term.h"
 
-struct Fence {
-  std::string lease;        // Its name.
-  std::string holder;       // Of the term: random, one a campaign.
-  std::uint64_t token = 0;  // Of the term; never falls, whoever holds the lease.
-  friend bool operator==(const Fence&, const Fence&) = default;
-};
+namespace engine::inline libhalo {
 
 // kFailedPrecondition, marked so that IsFenced knows it from any other: nothing was written, and
 // no later attempt of this term can write. The message names the lease and the token, never the
 // holder: who knows that can release the lease. `why`: what did not hold.
 absl::Status FencedError(const Fence& fence, std::string_view why);
-
-// Whether `status` came from FencedError. Goes by the mark, not by code or message.
-bool IsFenced(const absl::Status& status);
 
 }  // namespace engine::inline libhalo

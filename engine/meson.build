@@ -26,7 +26,7 @@ engine_lib = static_library('engine',
         'follower_lost.cc', 'roster.cc', 'lineage.cc', 'lineage_writer.cc',
         'followed_stream.cc', 'stream_loader.cc',
          'row_damage.cc', 'uncommitted_view.cc', 'rounds.cc',
-        'timed_holder.cc', 'http_status.cc'),
+        'timed_holder.cc', 'term.cc', 'http_status.cc'),
   kwargs: engine_part,
   dependencies: [pch_dep, base_dep])
 engine_dep = declare_dependency(link_with: engine_lib, dependencies: [base_dep])
@@ -41,7 +41,8 @@ subdir('examples')
 
 # halo-engine is the library for other programs. docs/library/embedding.md lists the same headers.
 public_headers = [
-  'store.h', 'record.h', 'table.h', 'health.h', 'outcome.h', 'base/log_sink.h', 'checkpoint.h', 'reader.h',
+  'store.h', 'record.h', 'audit.h', 'freshness.h', 'term.h', 'postgres/options.h',
+  'table.h', 'health.h', 'outcome.h', 'base/log_sink.h', 'checkpoint.h', 'reader.h',
   'read_models.h', 'subscription.h', 'flat.h', 'past.h',
   'asio.h', 'beast.h', 'http_status.h',
   'answer_table.h', 'append_check.h', 'audit_chain.h', 'audit_cover.h', 'audit_debts.h',

@@ -26,21 +26,23 @@
 #include <absl/functional/any_invocable.h>
 #include <absl/status/statusor.h>
 
-#include "engine/audit_chain.h"
+#include "engine/audit.h"
 #include "engine/base/log_sink.h"
+#include "engine/base/random.h"
 #include "engine/base/status_macros.h"
-#include "engine/elector.h"
+#include "engine/freshness.h"
 #include "engine/health.h"
 #include "engine/outcome.h"
-#include "engine/postgres/postgres.h"
+#include "engine/postgres/options.h"
 #include "engine/reader.h"
 #include "engine/subscription.h"
 #include "engine/table.h"
-#include "engine/view.h"
+#include "engine/term.h"
 
 namespace engine::inline libhalo {
 
-// These three are private to Halo.
+// These four are private to Halo.
+class Engine;
 class Runtime;
 struct RuntimeSetup;
 class StoreCore;

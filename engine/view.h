@@ -15,17 +15,11 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
+#include "engine/freshness.h"
 #include "engine/journal.h"
 #include "engine/projection.h"
 
 namespace engine::inline libhalo {
-
-// Weakest first. docs/architecture.md, "The path of a read".
-enum class Freshness {
-  kCached,  // The last view; nobody was asked.
-  kLatest,  // A flight sent after the request arrived; proven if there is a synchronous standby.
-  kProven,  // As latest, from the server that just acknowledged a commit of ours.
-};
 
 // How far a stream is with starting over (engine/follower.h, Rebuild).
 enum class Rebuilding {

@@ -15,6 +15,7 @@
 #include "bench/support/loop.h"
 #include "bench/support/or_die.h"
 #include "engine/base/thread.h"
+#include "engine/postgres/postgres.h"
 #include "tests/support/postgres.h"
 
 namespace bench {

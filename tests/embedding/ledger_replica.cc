@@ -10,6 +10,7 @@
 #include <iostream>
 #include <sstream>
 
+#include "engine/base/thread.h"
 #include "engine/store.h"
 
 namespace {

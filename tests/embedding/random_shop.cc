@@ -8,6 +8,8 @@
 #include <random>
 #include <semaphore>
 
+#include "engine/base/thread.h"
+
 namespace embedding {
 namespace {
 
