@@ -6,6 +6,7 @@
 #include "api/cli/progress.h"
 #include "api/cli/report.h"
 #include "engine/base/status_macros.h"
+#include "engine/file/backend.h"
 #include "engine/file/file.h"
 
 namespace api::cli {

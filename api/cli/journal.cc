@@ -16,7 +16,7 @@
 #include "api/cli/style.h"
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
-#include "engine/file/file.h"
+#include "engine/file/backend.h"
 #include "engine/floor_proof.h"
 #include "projections/audit_cut.h"
 #include "schemas/json.h"

@@ -23,6 +23,7 @@
 #include "engine/base/status_message.h"
 #include "engine/postgres/authorities.h"
 #include "engine/postgres/migrate.h"
+#include "engine/postgres/postgres.h"
 #include "engine/postgres/sql_pool.h"
 
 namespace api::shadow {

@@ -12,7 +12,7 @@
 #include "bench/support/or_die.h"
 #include "engine/base/check.h"
 #include "engine/compactor.h"
-#include "engine/file/file.h"
+#include "engine/file/backend.h"
 #include "engine/runtime/trusted_clock.h"
 #include "projections/all.h"
 #include "projections/audit.h"

@@ -10,6 +10,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
+#include "engine/file/backend.h"
 #include "engine/file/copy.h"
 #include "engine/file/file.h"
 #include "engine/sqlite/journal_tables.h"

@@ -22,6 +22,7 @@
 #include "engine/postgres/barrier.h"
 #include "engine/postgres/exposure.h"
 #include "engine/postgres/grants.h"
+#include "engine/postgres/migrations.h"
 #include "engine/postgres/owner.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/session.h"

@@ -7,21 +7,9 @@
 
 #include <absl/status/statusor.h>
 
-#include "engine/postgres/migration_file.h"
-#include "engine/postgres/postgres.h"
+#include "engine/postgres/options.h"
 
 namespace engine::postgres::inline libhalo {
-
-// How migrations share a database with those who use it.
-struct MigrationLimits {
-  // In all: for other runners, for tables that are in use, for a database that went away.
-  Duration patience = std::chrono::minutes(5);
-  // How long DDL queues for a table before it makes way and tries again later: everybody who
-  // comes after it, to read or to write, queues behind it for as long.
-  Duration lock = std::chrono::milliseconds(250);
-  // How long one statement may run, and keep everybody out of its table.
-  Duration statement = std::chrono::seconds(10);
-};
 
 // Applies all pending migrations in one transaction, under a lock of the migrations' own: one of
 // several runners does the work, the others wait for it and find nothing to do. A table that a
@@ -31,7 +19,7 @@ struct MigrationLimits {
 // the synchronous standbys have that.
 //
 // Tables are made in the first schema of the search path, unless a later one has them already.
-// They belong to the role that the URL's options name, or else to the one that owner.h chooses.
+// They belong to the role that the URL's options name, or else to the login or its lasting role.
 // Default privileges do not apply to the tables and routines that it makes. A role in `grant_to`
 // gets what a serving process needs: to read and append, no DDL. The roles of earlier runs get that
 // on what is new. It logs a warning for each other role that can reach the tables. Blocks.
@@ -51,20 +39,5 @@ absl::StatusOr<std::vector<std::string>> Migrate(const Options& options,
 // kFailedPrecondition if it finds a store that `grant_to` cannot use yet.
 absl::StatusOr<std::vector<std::string>> MigrateNewStore(const Options& options,
                                                          const std::string& grant_to = "");
-
-// As Migrate or MigrateNewStore, and it also tells the store's schema. Without `is_new_store` it
-// makes no store, and fails with kFailedPrecondition if there is none.
-struct MigratedStore {
-  std::string schema;
-  std::vector<std::string> applied;
-};
-absl::StatusOr<MigratedStore> MigrateStore(const Options& options, const std::string& grant_to,
-                                           bool is_new_store);
-
-// As Migrate, with migrations of the caller's choice. REQUIRES: ParseMigrations made them.
-absl::StatusOr<std::vector<std::string>> MigrateTo(const std::vector<Migration>& migrations,
-                                                   const Options& options,
-                                                   const std::string& grant_to,
-                                                   const MigrationLimits& limits = {});
 
 }  // namespace engine::postgres::inline libhalo

@@ -6,7 +6,7 @@
 #include <boost/json.hpp>
 
 #include "engine/base/status_macros.h"
-#include "engine/file/file.h"
+#include "engine/file/backend.h"
 #include "engine/postgres/postgres.h"
 #include "schemas/streams.h"
 

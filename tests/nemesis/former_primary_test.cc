@@ -6,6 +6,7 @@
 #include "engine/postgres/inspect.h"
 #include "engine/postgres/long_transaction.h"
 #include "engine/postgres/migrate.h"
+#include "engine/postgres/postgres.h"
 #include "engine/store.h"
 #include "tests/support/pgbouncer.h"
 #include "tests/support/poll.h"

@@ -8,7 +8,7 @@
 #include "api/cli/print.h"
 #include "api/cli/state_json.h"
 #include "api/cli/storage.h"
-#include "engine/file/file.h"
+#include "engine/file/backend.h"
 #include "engine/snapshot.h"
 #include "projections/all.h"
 #include "schemas/streams.h"

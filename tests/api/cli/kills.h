@@ -12,7 +12,7 @@
 
 #include "api/cli/storage.h"
 #include "engine/committer.h"
-#include "engine/file/file.h"
+#include "engine/file/backend.h"
 #include "projections/all.h"
 #include "projections/kill_list.h"
 #include "schemas/streams.h"

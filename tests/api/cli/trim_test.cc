@@ -8,7 +8,7 @@
 #include <gmock/gmock.h>
 
 #include "api/cli/commands.h"
-#include "engine/file/file.h"
+#include "engine/file/backend.h"
 #include "projections/resources/state.h"
 #include "schemas/streams.h"
 #include "tests/support/private_directory.h"

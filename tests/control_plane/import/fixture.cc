@@ -7,7 +7,7 @@
 
 #include "api/common/text_file.h"
 #include "engine/audit_chain.h"
-#include "engine/file/file.h"
+#include "engine/file/backend.h"
 #include "engine/postgres/postgres.h"
 #include "schemas/streams.h"
 

@@ -5,7 +5,7 @@
 
 #include "engine/budgets.h"
 #include "engine/compactor.h"
-#include "engine/file/file.h"
+#include "engine/file/backend.h"
 #include "engine/sqlite/connection.h"
 #include "schemas/streams.h"
 #include "tests/control_plane/import/fixture.h"

@@ -3,7 +3,7 @@
 #include "api/control/expected_head.h"
 #include "api/identity/secrets.h"
 #include "engine/compactor.h"
-#include "engine/file/file.h"
+#include "engine/file/backend.h"
 #include "engine/postgres/postgres.h"
 #include "engine/runtime/trusted_clock.h"
 #include "projections/all.h"

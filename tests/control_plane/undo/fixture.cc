@@ -8,7 +8,7 @@
 #include "engine/base/bytes.h"
 #include "engine/base/text.h"
 #include "engine/compactor.h"
-#include "engine/file/file.h"
+#include "engine/file/backend.h"
 #include "schemas/streams.h"
 
 namespace undo_cases {

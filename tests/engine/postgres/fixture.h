@@ -9,6 +9,7 @@
 
 #include "engine/base/status_macros.h"
 #include "engine/postgres/migrate.h"
+#include "engine/postgres/migrations.h"
 #include "engine/postgres/postgres.h"
 #include "tests/conformance/conformance.h"
 #include "tests/support/postgres.h"

@@ -5,6 +5,8 @@
 #include <gmock/gmock.h>
 
 #include "engine/base/thread.h"
+#include "engine/postgres/migrations.h"
+#include "engine/postgres/postgres.h"
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/pgbouncer.h"
 #include "tests/support/poll.h"

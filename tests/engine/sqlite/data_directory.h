@@ -11,6 +11,7 @@
 
 #include "engine/base/disk.h"
 #include "engine/engine.h"
+#include "engine/file/backend.h"
 #include "engine/file/file.h"
 #include "tests/support/private_directory.h"
 

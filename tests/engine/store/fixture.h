@@ -8,6 +8,7 @@
 #include <gmock/gmock.h>
 
 #include "engine/postgres/migrate.h"
+#include "engine/postgres/postgres.h"
 #include "engine/runtime/runtime.h"
 #include "engine/store.h"
 #include "tests/support/hooked_journal.h"

@@ -1,6 +1,7 @@
 #include <filesystem>
 
 #include "engine/base/cures.h"
+#include "engine/file/backend.h"
 #include "engine/file/file.h"
 #include "engine/file/restore.h"
 #include "engine/history.h"

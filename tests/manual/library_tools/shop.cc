@@ -10,8 +10,8 @@
 #include <iostream>
 
 #include "engine/base/bytes.h"
+#include "engine/file/backend.h"
 #include "engine/file/catalogue.h"
-#include "engine/file/file.h"
 #include "engine/runtime/await.h"
 #include "engine/store.h"
 

@@ -24,7 +24,7 @@
 #include "engine/engine.h"
 #include "engine/fence.h"
 #include "engine/fenced.h"
-#include "engine/file/file.h"
+#include "engine/file/backend.h"
 #include "engine/floor_proof.h"
 #include "engine/follower.h"
 #include "engine/footprint.h"
