@@ -53,7 +53,8 @@ public_headers = [
   'floor_proof.h',
   'follower.h', 'footprint.h', 'history.h', 'history_verifier.h', 'journal.h', 'key_value.h',
   'lease.h', 'memory/memory.h', 'news_page.h', 'postgres/migrate.h', 'postgres/migration_file.h',
-  'postgres/postgres.h', 'postgres/query_times.h', 'presence.h', 'projection.h', 'proof.h',
+  'postgres/postgres.h', 'postgres/query_times.h', 'postgres/stats.h',
+  'presence.h', 'projection.h', 'proof.h',
   'rebuilder.h', 'snapshot.h', 'snapshot_format.h', 'snapshot_header.h', 'view.h', 'wake_up.h',
 ]
 engine_objects = []

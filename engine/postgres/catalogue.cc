@@ -4,7 +4,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/postgres/journal.h"
+#include "engine/postgres/ask.h"
 #include "engine/postgres/write.h"
 
 namespace engine::postgres::inline libhalo {

@@ -6,8 +6,8 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/postgres/ask.h"
 #include "engine/postgres/incarnation.h"
-#include "engine/postgres/journal.h"
 #include "engine/postgres/routines.h"
 #include "engine/postgres/rows.h"
 

@@ -23,11 +23,12 @@
 
 #include "engine/base/deadline.h"
 #include "engine/postgres/address.h"
+#include "engine/postgres/options.h"
 #include "engine/postgres/params.h"
-#include "engine/postgres/postgres.h"
 #include "engine/postgres/pqxx_shim.h"
 #include "engine/postgres/result.h"
 #include "engine/postgres/shutdown.h"
+#include "engine/postgres/stats.h"
 
 namespace engine::postgres::inline libhalo {
 

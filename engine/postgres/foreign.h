@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "engine/postgres/postgres.h"
+#include "engine/postgres/options.h"
 #include "engine/sql.h"
 
 namespace engine::postgres::inline libhalo {

@@ -6,7 +6,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
-#include "engine/postgres/journal.h"
+#include "engine/postgres/ask.h"
 #include "engine/postgres/rows.h"
 #include "engine/postgres/server_facts.h"
 #include "engine/postgres/vacuum_watch.h"

@@ -29,7 +29,7 @@ absl::Status AdmitServer(const Source& source);
 // connection, so only there does it ask. After an error the connection is closed.
 absl::Status CheckIncarnation(const Source& source, const Origin& origin);
 
-// AskOn (journal.h) and WriteOn (write.h) for statements that do not say who answered. Both fail as
+// AskOn (ask.h) and WriteOn (write.h) for statements that do not say who answered. Both fail as
 // CheckIncarnation does; the write may have happened then.
 absl::StatusOr<Result> AskPresent(const Source& source, Step step);
 absl::StatusOr<std::vector<Result>> WritePresent(const Source& source, std::vector<Step> steps,

@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "engine/postgres/postgres.h"
+#include "engine/postgres/options.h"
 
 namespace engine::postgres::inline libhalo {
 

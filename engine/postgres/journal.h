@@ -70,12 +70,4 @@ class PostgresJournal final : public Journal {
   const WriteContext writes_;
 };
 
-// One read-only statement: alone on a direct connection, whose session has our settings, else in
-// a transaction that has them, in one round trip all the same.
-absl::StatusOr<Result> AskOn(Connection& connection, const Statements& statements, Step step,
-                             Deadline deadline);
-// The same for several statements, which one server answers.
-absl::StatusOr<std::vector<Result>> AskAllOn(Connection& connection, const Statements& statements,
-                                             const std::vector<Step>& steps, Deadline deadline);
-
 }  // namespace engine::postgres::inline libhalo

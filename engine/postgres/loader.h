@@ -3,7 +3,7 @@
 #pragma once
 
 #include "engine/load.h"
-#include "engine/postgres/postgres.h"
+#include "engine/postgres/options.h"
 
 namespace engine::postgres::inline libhalo {
 

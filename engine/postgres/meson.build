@@ -14,7 +14,7 @@ engine_postgres_lib = static_library('engine_postgres',
         'clock_estimate.cc', 'optimistic.cc', 'read_ahead.cc', 'guesser.cc', 'incarnation.cc',
         'watchdog.cc', 'catch_ups.cc', 'routines.cc', 'foreign_session.cc', 'barrier.cc',
         'beat_rows.cc', 'vacuum_watch.cc', 'catalogue.cc', 'exposure.cc', 'authorities.cc',
-        'host_lookup.cc', 'timelines.cc', 'grants.cc', 'owner.cc'),
+        'host_lookup.cc', 'timelines.cc', 'grants.cc', 'owner.cc', 'ask.cc', 'stats.cc'),
   link_with: migrations_lib,
   kwargs: engine_part,
   dependencies: [pch_dep, engine_dep, pq_dep, pqxx_dep, ssl_dep])

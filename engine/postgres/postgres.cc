@@ -12,6 +12,7 @@
 #include "engine/base/status_message.h"
 #include "engine/postgres/address.h"
 #include "engine/postgres/append_probe.h"
+#include "engine/postgres/ask.h"
 #include "engine/postgres/budgets.h"
 #include "engine/postgres/catalogue.h"
 #include "engine/postgres/exposure.h"
@@ -245,24 +246,6 @@ absl::Status CheckDirect(const Connector& direct, const Options& options, Connec
 }
 
 }  // namespace
-
-std::uint64_t Stats::errors() const {
-  std::uint64_t sum = 0;
-  for (const std::atomic<std::uint64_t>& count : errors_) {
-    sum += count;
-  }
-  return sum;
-}
-
-void Stats::SetFacts(Facts facts) {
-  MutexLock lock(mutex_);
-  facts_ = std::move(facts);
-}
-
-Stats::Facts Stats::facts() const {
-  MutexLock lock(mutex_);
-  return facts_;
-}
 
 absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options& given) {
   RETURN_IF_ERROR(CheckOptions(given));

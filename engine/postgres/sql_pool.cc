@@ -5,8 +5,8 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/status_macros.h"
+#include "engine/postgres/ask.h"
 #include "engine/postgres/exposure.h"
-#include "engine/postgres/journal.h"
 #include "engine/postgres/schema.h"
 #include "engine/postgres/session.h"
 #include "engine/postgres/write.h"

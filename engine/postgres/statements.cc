@@ -6,6 +6,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/postgres/key_value_sql.h"
+#include "engine/postgres/timelines.h"
 
 namespace engine::postgres::inline libhalo {
 namespace {

@@ -94,11 +94,6 @@ inline constexpr Setting kPins[] = {{"enable_indexscan", "on"},
 // `local` is "true" for the transaction, "false" for the session.
 std::string NoTransactionTimeoutSql(std::string_view local);
 
-// This expression is the timeline of a server that is no standby.
-inline constexpr std::string_view kTimelineSql =
-    "('x' || pg_catalog.substr(pg_catalog.pg_walfile_name("
-    "pg_catalog.pg_current_wal_insert_lsn()), 1, 8))::bit(32)::int4";
-
 inline const Statement& kListenSql = *new Statement{"", "listen halo_journal"};
 inline const Statement& kNotifySql = *new Statement{"", "notify halo_journal"};
 

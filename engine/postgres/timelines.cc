@@ -4,7 +4,6 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/postgres/statements.h"
 
 namespace engine::postgres::inline libhalo {
 namespace {

@@ -7,12 +7,18 @@
 
 #include <cstdint>
 #include <span>
+#include <string_view>
 
 #include <absl/status/statusor.h>
 
 #include "engine/postgres/connection.h"
 
 namespace engine::postgres::inline libhalo {
+
+// This expression is the timeline of a server that is no standby.
+inline constexpr std::string_view kTimelineSql =
+    "('x' || pg_catalog.substr(pg_catalog.pg_walfile_name("
+    "pg_catalog.pg_current_wal_insert_lsn()), 1, 8))::bit(32)::int4";
 
 struct ServerTimeline {
   std::int64_t system_identifier = 0;

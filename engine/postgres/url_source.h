@@ -9,7 +9,7 @@
 
 #include "engine/base/mutex.h"
 #include "engine/postgres/address.h"
-#include "engine/postgres/postgres.h"
+#include "engine/postgres/options.h"
 
 namespace engine::postgres::inline libhalo {
 

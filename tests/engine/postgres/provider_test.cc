@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 
 #include "engine/base/reason.h"
+#include "engine/postgres/ask.h"
 #include "engine/postgres/journal.h"
 #include "engine/postgres/session.h"
 #include "tests/engine/postgres/fixture.h"
