@@ -161,16 +161,6 @@ std::optional<Response> RefuseUnknownTenants(const TenantOptions& options, const
       .With("Retry-After", "1");
 }
 
-Mutation UnlessTenantsAreUnknown(const TenantOptions& options, Mutation mutation) {
-  return [&options, mutation = std::move(mutation)](
-             const Call& call, const engine::DecideContext& context) -> absl::StatusOr<Decision> {
-    if (auto refusal = RefuseUnknownTenants(options, *call.request, context.view)) {
-      return Decision{*std::move(refusal)};
-    }
-    return mutation(call, context);
-  };
-}
-
 std::optional<Response> Admission::NameTenant(Access access, const Request& request,
                                               Caller& caller) const {
   if (!IsAboutResources(access)) {

@@ -80,11 +80,9 @@ class Admission {
 Response RefuseByGrants(const Request& request, const absl::Status& why);
 
 // Another replica can store the first resource of a tenant at any time, so each request about
-// resources needs CheckStoredTenants on its own view. These make the 503 of a read and of a write.
+// resources needs CheckStoredTenants on its own view. This makes the 503 of a read.
 std::optional<Response> RefuseUnknownTenants(const TenantOptions& options, const Request& request,
                                              const engine::View& view);
-// `options` must outlive the result.
-Mutation UnlessTenantsAreUnknown(const TenantOptions& options, Mutation mutation);
 
 inline bool IsMutation(const Request& request) {
   return request.method() != Method::kGet && request.method() != Method::kHead;

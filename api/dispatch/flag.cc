@@ -4,7 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/http/request.h"
+#include "api/common/ignore_case.h"
 
 namespace api {
 Flag::Setter DurationIn(engine::Duration& out, const char* min, const char* max) {

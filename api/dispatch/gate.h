@@ -6,7 +6,9 @@
 #include <optional>
 #include <variant>
 
-#include "api/dispatch/route.h"
+#include "api/dispatch/access.h"
+#include "api/dispatch/caller.h"
+#include "api/dispatch/proven_view.h"
 
 namespace api {
 

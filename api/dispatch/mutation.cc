@@ -5,6 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/dispatch/admission.h"
 #include "api/dispatch/client_lease.h"
 #include "api/dispatch/idempotency.h"
 #include "api/dispatch/intent.h"
@@ -205,6 +206,16 @@ std::string EntityTag(engine::Position resource, std::uint64_t digest, engine::P
   return digest == 0 ? absl::StrFormat(R"("%d-%d")", engine::Raw(resource), engine::Raw(status))
                      : absl::StrFormat(R"("%d-%d-%016x")", engine::Raw(resource),
                                        engine::Raw(status), digest);
+}
+
+Mutation UnlessTenantsAreUnknown(const TenantOptions& options, Mutation mutation) {
+  return [&options, mutation = std::move(mutation)](
+             const Call& call, const engine::DecideContext& context) -> absl::StatusOr<Decision> {
+    if (auto refusal = RefuseUnknownTenants(options, *call.request, context.view)) {
+      return Decision{*std::move(refusal)};
+    }
+    return mutation(call, context);
+  };
 }
 
 }  // namespace api

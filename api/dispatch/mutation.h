@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "api/dispatch/store_response.h"
+#include "api/identity/options.h"
 #include "engine/command.h"
 
 namespace api {
@@ -63,5 +64,8 @@ std::unique_ptr<engine::Command> MakeCommand(Store& store, Call call,
 // status (0: none), and the record's DigestTerm. A digest of 0 is left out.
 std::string EntityTag(engine::Position resource, std::uint64_t digest,
                       engine::Position status = engine::Position::kBeforeFirst);
+
+// Makes a write answer as RefuseUnknownTenants does. `options` must outlive the result.
+Mutation UnlessTenantsAreUnknown(const TenantOptions& options, Mutation mutation);
 
 }  // namespace api

@@ -9,6 +9,7 @@
 
 #include "api/dispatch/admission.h"
 #include "api/dispatch/places.h"
+#include "api/dispatch/store.h"
 #include "api/http/memory_budget.h"
 #include "api/http/router.h"
 

@@ -15,13 +15,13 @@
 #include "api/dispatch/access.h"
 #include "api/dispatch/mutation.h"
 #include "api/dispatch/parameters.h"
+#include "api/dispatch/proven_view.h"
 #include "api/dispatch/workers.h"
 #include "engine/view.h"
 
 namespace api {
 
 using LatestView = engine::FreshView<engine::Freshness::kLatest>;
-using ProvenView = engine::FreshView<engine::Freshness::kProven>;
 
 // The rest of a read that is too slow for the I/O thread; a worker runs it. It should stop early
 // once `gone` reports that the client has left, and answer 503 after the request's deadline.
@@ -117,10 +117,6 @@ struct Route {
 
 inline Response PolicyNotLoaded() {
   return ControlError(503, "policy not loaded");
-}
-
-inline Response StateUnavailable() {
-  return ControlError(503, "state store unavailable").With("Retry-After", "1");
 }
 
 inline Response NoContent() {

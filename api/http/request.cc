@@ -77,12 +77,6 @@ std::optional<std::string> PercentDecode(std::string_view text, bool plus_is_spa
   return std::move(bytes);
 }
 
-bool EqualsIgnoreCase(std::string_view a, std::string_view b) {
-  return a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin(), [](char x, char y) {
-           return engine::LowerAscii(x) == engine::LowerAscii(y);
-         });
-}
-
 std::string RequestId(std::optional<std::string_view> inbound, engine::Random& random) {
   if (inbound && IsUsableId(*inbound)) {
     return std::string(*inbound);

@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "api/common/ignore_case.h"
 #include "engine/base/deadline.h"
 #include "engine/base/random.h"
 
@@ -119,9 +120,6 @@ using RequestPtr = std::shared_ptr<const Request>;
 // Decodes percent escapes (and `+` when `plus_is_space`). Empty when an escape is bad or the
 // result has a NUL or is not UTF-8.
 std::optional<std::string> PercentDecode(std::string_view text, bool plus_is_space);
-
-// Whether both are equal but for the case of ASCII letters.
-bool EqualsIgnoreCase(std::string_view a, std::string_view b);
 
 // The id that a request is known by in logs, answers and audit entries: `inbound` when it matches
 // [A-Za-z0-9._-]{1,128}, else a new UUID of version 7.
