@@ -1,10 +1,11 @@
+#include "api/control/audit.h"
+
 #include <string>
 #include <utility>
 
 #include "api/common/json.h"
 #include "api/control/audit_names.h"
 #include "api/control/audit_page.h"
-#include "api/control/handlers.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "schemas/streams.h"

@@ -1,3 +1,5 @@
+#include "api/control/kill.h"
+
 #include <memory>
 #include <string>
 #include <string_view>
@@ -7,7 +9,6 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json_fields.h"
-#include "api/control/handlers.h"
 #include "api/control/kill_room.h"
 #include "api/control/kill_signer.h"
 #include "api/control/shared/versions.h"

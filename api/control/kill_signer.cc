@@ -3,7 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json.h"
-#include "api/control/handlers.h"
+#include "api/control/kill.h"
 #include "api/identity/base64.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"

@@ -5,8 +5,8 @@ foreach folder : ['shared', 'policy', 'releases', 'fleet', 'people', 'tokens', '
   subdir(folder)
 endforeach
 top_sources = files('audit.cc', 'audit_monitor.cc', 'audit_names.cc', 'audit_page.cc',
-  'capability.cc', 'expected_head.cc', 'kill.cc', 'kill_push.cc', 'kill_room.cc',
-  'kill_signer.cc', 'signed_routes.cc', 'streams.cc')
+  'audit/capability.cc', 'expected_head.cc', 'kill.cc', 'kill_push.cc', 'kill_room.cc',
+  'kill_signer.cc', 'signed_routes.cc', 'kills/capability.cc')
 
 # A unit spends about five seconds on templates that all of these folders use, so they share a few.
 control_units = {

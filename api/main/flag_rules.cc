@@ -55,7 +55,7 @@ std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& con
   const controller::Options& controller = config.server.of<ControllerCapability>().options;
   const std::string& policy_dir = config.server.of<PolicyCapability>().directory;
   const Portal& portal = config.server.of<PortalCapability>().portal;
-  const auto& kill_key = config.server.of<ControlCapability>().kill_key;
+  const auto& kill_key = config.server.of<KillsCapability>().kill_key;
   const std::string kill_pem = kill_key ? kill_key->PublicPem() : "";
   const auto& workload_key = config.server.of<TokensCapability>().workload_key;
   const std::string workload_pem = workload_key ? workload_key->PublicPem() : "";

@@ -9,6 +9,7 @@
 #include "api/control/leases/capability.h"
 #include "api/control/requests/capability.h"
 #include "api/control/shared/parts.h"
+#include "api/control/store/streams.h"
 #include "api/http/path_prefix.h"
 #include "api/openapi/capability.h"
 
@@ -24,7 +25,7 @@ const SharedParts& InstallSharedParts(const Capabilities& settings, Host& host) 
   GatewayGate& gateways = get<GatewayCapability>(settings).Install(host, limiter);
   return host.Keep<SharedParts>(
       SharedParts{limiter, refusals, authorizer, gateways, get<PortalCapability>(settings).portal,
-                  get<ControlCapability>(settings).kill_key, get<EvidenceCapability>(settings),
+                  get<KillsCapability>(settings).kill_key, get<EvidenceCapability>(settings),
                   get<ScimCapability>(settings).provisioning()});
 }
 
@@ -40,7 +41,9 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
   get<RecoveryCapability>(settings).Install(host, shared);
   RETURN_IF_ERROR(InstallKinds(host));
   InstallStoreRoutes(host);
-  InstallKillsAndAudit(host, shared);
+  InstallKills(host, shared);
+  InstallAudit(host, shared);
+  InstallStreamList(host);
   policy::Watcher* policy = get<PolicyCapability>(settings).Install(host, shared);
   ReleaseCache* releases = get<ReleasesCapability>(settings).Install(host, shared.portal);
   get<ScimCapability>(settings).Install(host, shared);

@@ -4,10 +4,11 @@
 
 #include <tuple>
 
-#include "api/control/capability.h"
+#include "api/control/audit/capability.h"
 #include "api/control/controller/capability.h"
 #include "api/control/export/capability.h"
 #include "api/control/fleet/capability.h"
+#include "api/control/kills/capability.h"
 #include "api/control/people/capability.h"
 #include "api/control/policy/capability.h"
 #include "api/control/recovery/capability.h"
@@ -27,11 +28,12 @@ namespace api {
 
 // The order is that of the flags in `--help`.
 using Capabilities =
-    std::tuple<CredentialsCapability, GatewayCapability, ControlCapability, EvidenceCapability,
-               PolicyCapability, PortalCapability, ReleasesCapability, ScimCapability,
-               FleetCapability, PeopleCapability, TokensCapability, ServiceTokensCapability,
-               ExportCapability, ResourcesCapability, FeedCapability, MaintenanceCapability,
-               RetentionCapability, RecoveryCapability, SavedStateCapability, ControllerCapability>;
+    std::tuple<CredentialsCapability, GatewayCapability, KillsCapability, AuditCapability,
+               EvidenceCapability, PolicyCapability, PortalCapability, ReleasesCapability,
+               ScimCapability, FleetCapability, PeopleCapability, TokensCapability,
+               ServiceTokensCapability, ExportCapability, ResourcesCapability, FeedCapability,
+               MaintenanceCapability, RetentionCapability, RecoveryCapability, SavedStateCapability,
+               ControllerCapability>;
 
 void ForEachCapability(Capabilities& capabilities, auto visit) {
   std::apply([&visit](auto&... capability) { (visit(capability), ...); }, capabilities);

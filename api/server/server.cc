@@ -129,7 +129,7 @@ absl::Status Server::Serve(engine::Engine& engine) {
   ASSIGN_OR_RETURN(store_, Store::Open(engine, projections::MainProjections(),
                                        projections::AuditProjections(), store));
   // No background work may change a store that is then refused.
-  RETURN_IF_ERROR(options_.of<ControlCapability>().CheckHead(store_->journal()));
+  RETURN_IF_ERROR(options_.of<AuditCapability>().CheckHead(store_->journal()));
   RETURN_IF_ERROR(CheckStoredTenants(options_.identity.tenant, *store_->main().Last()));
   const int long_workers = std::max(1, options_.workers / 2);
   workers_ = std::make_unique<Workers>(std::max(1, options_.workers - long_workers),

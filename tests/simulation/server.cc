@@ -20,7 +20,7 @@ api::Capabilities MakeCapabilities() {
   const std::string pkcs8 =
       engine::FromHex("302e020100300506032b657004220420").value() + engine::Sha256Of("kills");
   const std::string label = " PRIVATE KEY-----\n";
-  get<api::ControlCapability>(all).kill_key =
+  get<api::KillsCapability>(all).kill_key =
       api::Ed25519Key::FromPrivatePem("-----BEGIN" + label + api::EncodeBase64(pkcs8) +
                                       "\n-----END" + label)
           .value();

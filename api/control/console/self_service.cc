@@ -2,7 +2,6 @@
 #include "api/control/console/profile.h"
 #include "api/control/console/server_features.h"
 #include "api/control/fleet/launchers.h"
-#include "api/control/handlers.h"
 #include "api/dispatch/service_account.h"
 #include "api/policy/group_order.h"
 #include "api/policy/views.h"

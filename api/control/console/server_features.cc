@@ -4,7 +4,7 @@
 
 #include "api/common/json_path.h"
 #include "api/control/export/signed_head.h"
-#include "api/control/handlers.h"
+#include "api/control/shared/setup.h"
 #include "projections/audit.h"
 #include "schemas/streams.h"
 

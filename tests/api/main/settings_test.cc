@@ -226,7 +226,7 @@ TEST_F(SettingsTest, ANameIsNoLoopbackAddress) {
 
 TEST_F(SettingsTest, AnExpectedHeadIsAHash) {
   ASSERT_OK_AND_ASSIGN(const ServeConfig config, Serve({{"expect-head", std::string(64, 'A')}}));
-  EXPECT_EQ(config.server.of<ControlCapability>().expect_head, std::string(64, 'a'));
+  EXPECT_EQ(config.server.of<AuditCapability>().expect_head, std::string(64, 'a'));
   for (const std::string& wrong : {std::string(63, 'a'), std::string(64, 'g'), std::string("x")}) {
     EXPECT_THAT(Serve({{"expect-head", wrong}}),
                 StatusIs(absl::StatusCode::kInvalidArgument, HasSubstr("expect-head")));

@@ -12,7 +12,7 @@
 
 #include <gmock/gmock.h>
 
-#include "api/control/handlers.h"
+#include "api/control/kill.h"
 #include "api/resources/kind_routes.h"
 #include "tests/api/dispatch/hooked_engine.h"
 #include "tests/api/dispatch/operators.h"

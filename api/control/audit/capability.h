@@ -1,26 +1,25 @@
-// The control plane: kills, the kill list, the audit, and the list of streams.
+// The audit log: its search, and its checks at the start and in the background
+// (docs/control-plane/audit.md).
 
 #pragma once
 
 #include <string>
+#include <vector>
 
+#include "api/control/shared/parts.h"
 #include "api/dispatch/host.h"
-#include "api/identity/ed25519.h"
 
 namespace api {
 
-struct SharedParts;
-
-struct ControlCapability {
+struct AuditCapability {
   // The server starts only if the audit has an entry of this hash, in lower case. Empty: any audit.
   std::string expect_head;
-  std::optional<Ed25519Key> kill_key;
 
   std::vector<Flag> Flags();
   // Fails with kFailedPrecondition if the audit lacks `expect_head`. Blocks.
   absl::Status CheckHead(engine::Journal& journal) const;
 };
 
-void InstallKillsAndAudit(Host& host, const SharedParts& shared);
+void InstallAudit(Host& host, const SharedParts& shared);
 
 }  // namespace api

@@ -1,10 +1,11 @@
+#include "api/control/store/streams.h"
+
 #include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "api/common/json.h"
-#include "api/control/handlers.h"
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
 
@@ -72,8 +73,6 @@ Response ShowStreams(const engine::Catalogue& catalogue, const StoreHeads& heads
   return response;
 }
 
-}  // namespace
-
 ReadAnswer ListStreams(Store& store, const Call& call, const LatestView& view) {
   return [&store, main = view.ptr(), audit = store.audit().Last(),
           request = call.request](const auto& /*gone*/) {
@@ -81,6 +80,15 @@ ReadAnswer ListStreams(Store& store, const Call& call, const LatestView& view) {
     return heads.ok() ? ShowStreams(store.journal().catalogue(), *heads, *main, *audit)
                       : StoreFailure(*request, heads.status());
   };
+}
+
+}  // namespace
+
+void InstallStreamList(Host& host) {
+  host.routes.Add({{Method::kGet, "/api/v1/streams", Access::kAdmin,
+                    Read{.show = std::bind_front(ListStreams, std::ref(host.store)),
+                         .lanes = Read::Lanes::kAuditThenMain,
+                         .accepts_partial_audit = true}}});
 }
 
 }  // namespace api
