@@ -9,7 +9,7 @@
 #include <variant>
 
 #include "api/cli/client.h"
-#include "api/cli/commands.h"
+#include "api/cli/flags.h"
 #include "api/policy/evidence/clickhouse.h"
 
 namespace api::cli {

@@ -14,24 +14,10 @@
 
 #include <absl/status/status.h>
 
+#include "api/cli/flags.h"
 #include "api/cli/storage.h"
-#include "engine/base/log_format.h"
-#include "schemas/mask.h"
 
 namespace api::cli {
-
-// Only a command with `prints_csv` gets kCsv.
-enum class Format { kText, kJson, kCsv };
-
-// Which members of specs, labels and reports a command masks.
-struct MaskFlags {
-  bool show_secrets = false;
-  std::string fields{engine::kDefaultMaskedFields};
-
-  schemas::SensitiveWords words() const {
-    return schemas::ParseSensitiveWords(show_secrets ? "" : fields);
-  }
-};
 
 struct AuditVerifyFlags {
   StorageFlags store;

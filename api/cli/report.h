@@ -9,7 +9,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/cli/commands.h"
+#include "api/cli/flags.h"
 #include "api/common/json.h"
 
 namespace api::cli {

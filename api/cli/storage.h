@@ -10,17 +10,11 @@
 
 #include <absl/status/statusor.h>
 
+#include "api/cli/flags.h"
 #include "engine/engine.h"
 #include "engine/view.h"
 
 namespace api::cli {
-
-struct StorageFlags {
-  std::string data_dir;
-  std::string database_url_file;
-  bool insecure_tls = false;
-  std::string database_url = {};  // It stands in for the file, and no flag sets it.
-};
 
 // Whether a command also works on the store of a program that uses the library.
 enum class Stores { kServerOnly, kAny };

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "api/cli/adapter/run_secrets.h"
-#include "api/cli/commands.h"
+#include "api/cli/flags.h"
 #include "api/cli/terminal.h"
 #include "api/common/shortened.h"
 #include "engine/base/text.h"

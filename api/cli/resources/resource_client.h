@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "api/cli/client.h"
-#include "api/cli/commands.h"
+#include "api/cli/flags.h"
 #include "api/cli/grants.h"
 #include "api/dispatch/access.h"
 #include "api/http_client/kept_connection.h"
