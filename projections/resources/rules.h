@@ -19,7 +19,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/committer.h"
+#include "engine/command.h"
 #include "projections/registry.h"
 #include "projections/resources/image.h"
 #include "projections/resources/names.h"
