@@ -41,11 +41,7 @@
 
 namespace engine::inline libhalo {
 
-// These four are private to Halo.
-class Engine;
-class Runtime;
-struct RuntimeSetup;
-class StoreCore;
+class StoreCore;  // It is private to Halo.
 
 struct StoreOptions {
   Duration timeout = std::chrono::seconds(30);  // For each call but Open; at most a day.
@@ -74,7 +70,7 @@ struct StoreOptions {
   bool stops_only_bad_keys = false;
   // A store has one clock, for its records, Reader::now, AsOf::Ago and its retentions. On Postgres
   // that is the database's. Otherwise it is this one, such as a test's, or else the machine's. It
-  // must outlive the store. With a backend of your own, give that backend the same clock.
+  // must outlive the store.
   const Clock* clock = nullptr;
 };
 
@@ -181,11 +177,6 @@ class Store {
   // kFailedPrecondition if the store has only other streams. Fails with kDataLoss if a stream is
   // damaged, or holds events and is declared with states, or the reverse.
   static absl::StatusOr<std::unique_ptr<Store>> Open(const std::string& where,
-                                                     std::vector<Stream> streams,
-                                                     const StoreOptions& options = {});
-  // The same on a backend of your own.
-  using OpenBackend = std::function<absl::StatusOr<std::shared_ptr<Engine>>(const Catalogue&)>;
-  static absl::StatusOr<std::unique_ptr<Store>> Open(const OpenBackend& open,
                                                      std::vector<Stream> streams,
                                                      const StoreOptions& options = {});
 
@@ -365,12 +356,9 @@ class Store {
   // Every store has this stream, for Subscribe. DecodeAuditEntry reads its records.
   static const Stream& AuditLog();
 
-  // Halo's server uses these two, with projections of its own. `engine` must outlive the store.
-  static absl::StatusOr<std::unique_ptr<Store>> Open(Engine& engine, RuntimeSetup setup);
-  Runtime& runtime() const;
-
  private:
   friend class PastStore;
+  friend struct StoreInternals;
 
   explicit Store(std::shared_ptr<StoreCore> core) : core_(std::move(core)) {}
 

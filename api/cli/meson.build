@@ -1,4 +1,4 @@
-cli_needs = [projections_dep, schemas_dep, file_dep, engine_postgres_dep, http_client_dep,
+cli_needs = [store_dep, projections_dep, schemas_dep, file_dep, engine_postgres_dep, http_client_dep,
              identity_dep, policy_dep, policy_actions_dep, control_dep, crypto_dep, memory_dep,
              mirror_dep, import_dep]
 cli_lib = static_library('cli',

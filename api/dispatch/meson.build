@@ -9,7 +9,7 @@ dispatch_lib = static_library('dispatch', files('answer_compression.cc', 'catch_
         'masked_answers.cc', 'parking.cc', 'places.cc', 'visibility.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc, link_with: version_lib,
-  dependencies: [pch_dep, store_dep, http_dep, identity_dep, lz4_dep, projections_dep,
+  dependencies: [pch_dep, runtime_dep, http_dep, identity_dep, lz4_dep, projections_dep,
                  schemas_dep, spec_schema_dep])
 dispatch_dep = declare_dependency(link_with: dispatch_lib, include_directories: root_inc,
-  dependencies: [store_dep, http_dep, identity_dep, projections_dep, schemas_dep, spec_schema_dep])
+  dependencies: [runtime_dep, http_dep, identity_dep, projections_dep, schemas_dep, spec_schema_dep])

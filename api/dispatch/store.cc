@@ -86,8 +86,8 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(engine::Engine& engine, Proje
   };
   setup.on_rebuilt = [&kept = store->kept_] { kept.Wake(); };
   setup.has_watchers = [&recent = store->recent_] { return recent.HasSubscribers(); };
-  ASSIGN_OR_RETURN(store->store_, engine::Store::Open(engine, std::move(setup)));
-  store->runtime_ = &store->store_->runtime();
+  ASSIGN_OR_RETURN(store->running_, engine::Runtime::Start(engine, std::move(setup)));
+  store->runtime_ = store->running_.get();
   return store;
 }
 

@@ -1,6 +1,6 @@
 // Store: everything that stands between the routes and one engine.
 //
-// It wraps engine::Store, and adds what only the server has: cursors, the newest records for
+// It starts an engine::Runtime, and adds what only the server has: cursors, the newest records for
 // watches, states of the past and of lost histories, and audit debts.
 
 #pragma once
@@ -12,7 +12,6 @@
 #include "api/dispatch/past.h"
 #include "api/dispatch/recent.h"
 #include "engine/runtime/runtime.h"
-#include "engine/store.h"
 
 namespace api {
 
@@ -79,9 +78,9 @@ class Store {
   KeptStates kept_;  // The followers add to it.
   Recent recent_;    // The main lane's follower feeds it.
   const std::shared_ptr<StoreIdentity> identity_;
-  // Callbacks use this pointer while the store below stops.
+  // Callbacks use this pointer while the runtime below stops.
   engine::Runtime* runtime_ = nullptr;
-  std::unique_ptr<engine::Store> store_;
+  std::unique_ptr<engine::Runtime> running_;
 };
 
 }  // namespace api

@@ -50,7 +50,7 @@ StoreCore::~StoreCore() {
   runtime_.reset();
 }
 
-// A backend that the program has given to Open may serve others too.
+// A test's backend may serve other stores too.
 void StoreCore::BeginShutdownOfBackend() {
   if (backend_.use_count() == 1) {
     backend_->BeginShutdown();
@@ -73,15 +73,13 @@ void Store::Stop() {
   core_->Stop();
 }
 
-absl::Status StoreCore::Start(Engine& engine, RuntimeSetup setup) {
-  ASSIGN_OR_RETURN(runtime_, Runtime::Start(engine, std::move(setup)));
+absl::Status StoreCore::Start(RuntimeSetup setup) {
+  ASSIGN_OR_RETURN(runtime_, Runtime::Start(*backend_, std::move(setup)));
   tx_at_start_ = runtime_->main().Last()->tx;
   pages_ = std::make_unique<PageCache>(
       PageCacheOptions{.read = std::bind_front(ReadPageRows, std::ref(runtime_->journal())),
                        .post = std::bind_front(&Workers::Post, &readers_)});
-  if (!streams().empty()) {
-    repairer_ = std::make_unique<Repairer>(*this);
-  }
+  repairer_ = std::make_unique<Repairer>(*this);
   return absl::OkStatus();
 }
 

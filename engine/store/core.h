@@ -19,14 +19,13 @@ namespace engine::inline libhalo {
 // Thread-safe.
 class StoreCore {
  public:
-  // `backend` may be null if the caller of Start keeps the engine alive.
   StoreCore(std::shared_ptr<Engine> backend, Declarations declared, StoreOptions options);
   // Ends the calls in flight. A callback may call it.
   ~StoreCore();
 
   // Returns the projections of the streams, and the hooks that wake subscribers.
   RuntimeSetup MakeSetup();
-  absl::Status Start(Engine& engine, RuntimeSetup setup);
+  absl::Status Start(RuntimeSetup setup);
   // Works as Store::Stop.
   void Stop();
 

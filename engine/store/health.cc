@@ -180,9 +180,9 @@ void AddOwnMetrics(StoreCore& core, const StoreHealth& health, Samples& metrics)
 }  // namespace
 
 StoreHealth Store::Health() const {
-  const ViewPtr view = runtime().main().Last();
+  const ViewPtr view = core_->runtime().main().Last();
   StoreHealth health{.ready = Readiness(*core_, *view),
-                     .view_age = runtime().main().coalescer().Age(),
+                     .view_age = core_->runtime().main().coalescer().Age(),
                      .jobs = HealthOfJobs(*core_, *view)};
   for (const Stream& stream : core_->streams()) {
     const TableImage& image = TableImage::In(*view, stream);
@@ -191,7 +191,7 @@ StoreHealth Store::Health() const {
       AddClashes(image.table->indexes[i], image.indexes[i], health.clashes);
     }
   }
-  if (const StateComparer* comparer = runtime().state_comparer()) {
+  if (const StateComparer* comparer = core_->runtime().state_comparer()) {
     health.differing_tables = comparer->differences();
   }
   return health;
@@ -199,7 +199,7 @@ StoreHealth Store::Health() const {
 
 std::string Store::Metrics() const {
   Samples metrics;
-  AddRuntimeMetrics(runtime(), metrics);
+  AddRuntimeMetrics(core_->runtime(), metrics);
   AddOwnMetrics(*core_, Health(), metrics);
   return MetricsText(metrics);
 }

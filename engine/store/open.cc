@@ -10,6 +10,7 @@
 #include "engine/base/guard.h"
 #include "engine/store/backend.h"
 #include "engine/store/fetch.h"
+#include "engine/store/internals.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/padding.h"
 #include "engine/store/unique_index_writes.h"
@@ -69,12 +70,12 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const std::string& where,
   const auto open = [&](const Catalogue& catalogue) {
     return OpenBackendAt(where, catalogue, with_clock);
   };
-  return Open(open, std::move(streams), with_clock);
+  return StoreInternals::Open(open, std::move(streams), with_clock);
 }
 
-absl::StatusOr<std::unique_ptr<Store>> Store::Open(const OpenBackend& open,
-                                                   std::vector<Stream> streams,
-                                                   const StoreOptions& options) {
+absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& open,
+                                                            std::vector<Stream> streams,
+                                                            const StoreOptions& options) {
   ASSIGN_OR_RETURN(
       Declarations declared,
       Declarations::Make(std::move(streams), options, {CheckpointTable(), UniqueIndexTable()}));
@@ -82,7 +83,7 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const OpenBackend& open,
   // The store's threads use OpenSSL, and may still run while the process exits.
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   Catalogue catalogue = declared.catalogue();
-  catalogue.push_back(AuditLog().definition().spec);
+  catalogue.push_back(Store::AuditLog().definition().spec);
   catalogue.push_back({kOwnLineageStream, "halo-lineage"});
   std::ranges::sort(catalogue, {}, &StreamSpec::id);
   ASSIGN_OR_RETURN(const std::shared_ptr<Engine> engine, open(catalogue));
@@ -91,7 +92,7 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const OpenBackend& open,
     RETURN_IF_ERROR(SnapshotDirectory::Open(options.snapshot_dir).status());
   }
   auto core = std::make_shared<StoreCore>(engine, std::move(declared), options);
-  RETURN_IF_ERROR(core->Start(*engine, core->MakeSetup()));
+  RETURN_IF_ERROR(core->Start(core->MakeSetup()));
   // This cannot be undone, so it waits until the store has proven to be the program's own.
   if (!GUARD("library.barrier", false)) {
     RETURN_IF_ERROR(engine->RaiseBarrier(Deadline::Infinite()).status());
@@ -116,20 +117,10 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const OpenBackend& open,
   return std::unique_ptr<Store>(new Store(std::move(core)));
 }
 
-absl::StatusOr<std::unique_ptr<Store>> Store::Open(Engine& engine, RuntimeSetup setup) {
-  auto core = std::make_shared<StoreCore>(nullptr, Declarations(), StoreOptions());
-  RETURN_IF_ERROR(core->Start(engine, std::move(setup)));
-  return std::unique_ptr<Store>(new Store(std::move(core)));
-}
-
 absl::StatusOr<std::string> Store::Id() {
   ASSIGN_OR_RETURN(const Fetched fetched,
-                   FetchAndWait(*core_, {runtime().main(), core_->NewDeadline()}));
+                   FetchAndWait(*core_, {core_->runtime().main(), core_->NewDeadline()}));
   return Lineage::In(*fetched.view, kOwnLineageStream).newest().store_id;
-}
-
-Runtime& Store::runtime() const {
-  return core_->runtime();
 }
 
 }  // namespace engine::inline libhalo

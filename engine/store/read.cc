@@ -34,7 +34,7 @@ absl::Status Store::Read(const ReadFunction& read, Freshness freshness,
   RETURN_IF_ERROR(CheckRead(timeout));
   return ReadFetched(
       *core_, read,
-      FetchAndWait(*core_, {runtime().main(), core_->NewDeadline(timeout), freshness}));
+      FetchAndWait(*core_, {core_->runtime().main(), core_->NewDeadline(timeout), freshness}));
 }
 
 void Store::ReadAsync(ReadFunction read, Callback<absl::Status> done, Freshness freshness,
@@ -46,7 +46,7 @@ void Store::ReadAsync(ReadFunction read, Callback<absl::Status> done, Freshness 
         done(stop.stop_requested() ? CancelledByCallerError() : ReadFetched(core, read, fetched));
       },
       [&](Callback<absl::StatusOr<Fetched>> end) {
-        FetchRequest request{runtime().main(), core_->NewDeadline(timeout), freshness};
+        FetchRequest request{core_->runtime().main(), core_->NewDeadline(timeout), freshness};
         request.stop = stop;
         Fetch(*core_, std::move(request), std::move(end));
       });

@@ -412,13 +412,14 @@ absl::Status Store::RemoveJob(const std::string& name, std::vector<Stream> event
   ASSIGN_OR_RETURN(const JobList::Claim claim, CheckNotRunning(*core_, stored));
   Changes removals;
   for (const std::string& key : stored.Keys()) {
-    RETURN_IF_ERROR(runtime().engine().key_value().Delete(StartMarkOf(key), core_->NewDeadline()));
+    RETURN_IF_ERROR(
+        core_->runtime().engine().key_value().Delete(StartMarkOf(key), core_->NewDeadline()));
     core_->jobs().ForgetStarted(key);
     removals.push_back(CheckpointTable().Remove(key));
   }
   const auto remove = [&](ViewReader& state) { return state.Decide([&] { return removals; }); };
   RETURN_IF_ERROR(CommitWrite(*core_, remove, {}).status());
-  return ShareJobStatus(runtime().engine().key_value(), stored.lease, absl::OkStatus());
+  return ShareJobStatus(core_->runtime().engine().key_value(), stored.lease, absl::OkStatus());
 }
 
 }  // namespace engine::inline libhalo

@@ -1,6 +1,7 @@
 #include "engine/store/call.h"
 #include "engine/store/callbacks.h"
 #include "engine/store/fetch.h"
+#include "engine/store/internals.h"
 #include "tests/engine/store/fixture.h"
 
 namespace engine::inline libhalo {
@@ -9,9 +10,9 @@ namespace {
 TEST_F(LibraryTest, OneThreadKeepsTenThousandCallsInFlightAndMoreAreRefusedAtOnce) {
   constexpr int kCalls = 10'000;
   const auto limited =
-      Store::Open([this](const Catalogue&) { return std::shared_ptr<Engine>(engine); },
-                  {kAccounts, kLimits, kNotes},
-                  {.timeout = std::chrono::hours(1), .max_calls = kCalls})
+      StoreInternals::Open([this](const Catalogue&) { return std::shared_ptr<Engine>(engine); },
+                           {kAccounts, kLimits, kNotes},
+                           {.timeout = std::chrono::hours(1), .max_calls = kCalls})
           .value();
   Answers answers;
   engine->holds_writes = true;

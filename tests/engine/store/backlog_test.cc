@@ -1,6 +1,7 @@
 // Subscribers and jobs that are behind read each record about once, and get none that is gone.
 
 #include "engine/store/call.h"
+#include "engine/store/internals.h"
 #include "engine/store/padding.h"
 #include "engine/store/stream_feed.h"
 #include "engine/store/table_image.h"
@@ -126,7 +127,7 @@ TEST_F(BacklogTest, AProcessThatStartsDuringAPurgeKeepsNoPurgedRecord) {
   std::unique_ptr<Store> started;
   const auto skips_padding = [&] {
     started = OpenPeer();
-    const ViewPtr view = started->runtime().main().Last();
+    const ViewPtr view = RuntimeOf(*started).main().Last();
     return TableImage::In(*view, kLimits).purged == Tx();
   };
   ASSERT_TRUE(support::WaitFor(skips_padding, support::Soon()));

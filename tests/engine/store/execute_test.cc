@@ -1,4 +1,5 @@
 #include "engine/outcome.h"
+#include "engine/store/internals.h"
 #include "engine/store/retry_key.h"
 #include "tests/engine/store/fixture.h"
 
@@ -75,7 +76,7 @@ TEST_F(LibraryTest, WritersOfOneKeyShareACommit) {
   Book("a", {0});
   // A busy machine ends some batches by time.
   const auto untimed_batches = [this] {
-    const Committer::Counters counters = store->runtime().committer().counters();
+    const Committer::Counters counters = RuntimeOf(*store).committer().counters();
     return counters.batches - counters.timed_batches;
   };
   const std::uint64_t before = untimed_batches();

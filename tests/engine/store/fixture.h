@@ -11,6 +11,7 @@
 #include "engine/postgres/postgres.h"
 #include "engine/runtime/runtime.h"
 #include "engine/store.h"
+#include "engine/store/internals.h"
 #include "tests/support/hooked_journal.h"
 #include "tests/support/logs.h"
 #include "tests/support/poll.h"
@@ -140,7 +141,7 @@ class LibraryTest : public testing::Test {
       engine = std::make_shared<InterceptedEngine>(postgres::Open(catalogue, WithUrl()).value());
       return std::shared_ptr<Engine>(engine);
     };
-    ASSERT_OK_AND_ASSIGN(store, Store::Open(open, declared, options));
+    ASSERT_OK_AND_ASSIGN(store, StoreInternals::Open(open, declared, options));
   }
 
   postgres::Options WithUrl() const {

@@ -1,4 +1,5 @@
 #include "engine/runtime/own_store.h"
+#include "engine/store/internals.h"
 #include "engine/store/own_streams.h"
 #include "tests/engine/store/fixture.h"
 
@@ -10,7 +11,7 @@ class LibraryLineageTest : public LibraryTest {
   // Returns the transactions that began a branch.
   std::vector<std::uint64_t> Branches() const {
     EXPECT_OK(store->Id());
-    const ViewPtr view = store->runtime().main().Last();
+    const ViewPtr view = RuntimeOf(*store).main().Last();
     std::vector<std::uint64_t> starts;
     std::ranges::transform(Lineage::In(*view, kOwnLineageStream).branches,
                            std::back_inserter(starts),
@@ -75,7 +76,7 @@ TEST_F(LibraryLineageTest, RefusesAnEmptiedAndThenAnotherStoreUntilItsOwnIsBack)
   ASSERT_OK(Commit(*fresh, {kAccounts.Append("a", "5")}, {.audit = {{"bob", "deposit"}}}));
   ExpectRefusal("the store has the id " + fresh->Id().value());
   EXPECT_EQ(fresh->Read(kAccounts, "a").value(), 5);
-  EXPECT_FALSE(store->runtime().audit().Last()->refusal.ok());
+  EXPECT_FALSE(RuntimeOf(*store).audit().Last()->refusal.ok());
 
   RestoreTo(0);
   Sql("insert into halo_journal select * from backup");
@@ -100,7 +101,7 @@ TEST_F(LibraryLineageTest, ASubscriberAtTheStartGetsNoRecordOfAnotherStore) {
 TEST_F(LibraryLineageTest, RefusesAStoreThatIsDetachedUnderIt) {
   support::ExpectErrorLogs();
   Book("a", {1});
-  const ViewPtr view = store->runtime().main().Last();
+  const ViewPtr view = RuntimeOf(*store).main().Last();
   Branch detached = Lineage::In(*view, kOwnLineageStream).newest();
   detached.store_id = "01234567-89ab-7def-8123-456789abcdef";
   detached.is_detached = true;

@@ -6,6 +6,7 @@
 #include "engine/file/restore.h"
 #include "engine/history.h"
 #include "engine/row_damage.h"
+#include "engine/store/internals.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"
 
@@ -100,7 +101,7 @@ TEST_F(LibraryOpenTest, CompactsStatesAndKeepsEvents) {
   }
   EXPECT_TRUE(support::WaitFor([&] { return store->History(limits, "a").value().size() == 1; },
                                support::Soon()));
-  Compactor by_hand(store->runtime().journal(), {});
+  Compactor by_hand(RuntimeOf(*store).journal(), {});
   EXPECT_THAT(by_hand.RaiseTo(kAccounts.id(), Position{2}, eager.timeout).status().ToString(),
               HasSubstr("never compacted"));
   store.reset();

@@ -4,6 +4,7 @@
 
 #include <unistd.h>
 
+#include "engine/store/internals.h"
 #include "tests/engine/store/fixture.h"
 
 namespace engine::inline libhalo {
@@ -21,7 +22,7 @@ class OwnReadsTest : public LibraryTest {
       }
     };
     const auto open = [this](const Catalogue&) { return std::shared_ptr<Engine>(engine); };
-    ASSERT_OK_AND_ASSIGN(store, Store::Open(open, declared, {.use_checkpoints = false}));
+    ASSERT_OK_AND_ASSIGN(store, StoreInternals::Open(open, declared, {.use_checkpoints = false}));
   }
   void TearDown() override { store.reset(); }
 

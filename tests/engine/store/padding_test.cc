@@ -7,6 +7,7 @@
 
 #include "engine/base/bytes.h"
 #include "engine/past.h"
+#include "engine/store/internals.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"
 
@@ -102,8 +103,8 @@ TEST_F(PurgeTest, AProcessThatMissedThePurgeRemovesItsOlderSnapshotsWhenItRunsAg
   ASSERT_OK(Commit(*store, {people.Remove("secret-key")}));
   ASSERT_OK(store->Purge(people));
   ASSERT_OK(Commit(*store, Changes(3, people.Put("later", ""))));
-  const Position end = store->runtime().main().Last()->Find(people.id())->position;
-  ASSERT_OK(Compactor(store->runtime().journal(), {})
+  const Position end = RuntimeOf(*store).main().Last()->Find(people.id())->position;
+  ASSERT_OK(Compactor(RuntimeOf(*store).journal(), {})
                 .RaiseTo(people.id(), Position{Raw(end) - 1}, std::chrono::minutes(1)));
   const auto back = Open(url, "absent");
   EXPECT_TRUE(support::WaitFor([&] { return FilesWithASecret().empty(); }, support::Soon()));
@@ -129,16 +130,16 @@ class PaddingTest : public PurgeTest {
       engine = std::make_shared<InterceptedEngine>(postgres::Open(catalogue, WithUrl()).value());
       return std::shared_ptr<Engine>(engine);
     };
-    store = Store::Open(open, {brief}).value();
-    store->runtime().StopMaintenance();
-    core.emplace(nullptr, Declarations::Make({brief}, {}).value(), StoreOptions());
+    store = StoreInternals::Open(open, {brief}).value();
+    RuntimeOf(*store).StopMaintenance();
+    core.emplace(engine, Declarations::Make({brief}, {}).value(), StoreOptions());
     RuntimeSetup setup = core->MakeSetup();
-    ASSERT_OK(core->Start(*engine, std::move(setup)));
+    ASSERT_OK(core->Start(std::move(setup)));
   }
 
   Timestamp Write(const Change& change) const {
     EXPECT_OK(Commit(*store, {change}));
-    return store->runtime().main().Last()->at;
+    return RuntimeOf(*store).main().Last()->at;
   }
   // The rows up to `old` are past the retention.
   void Compact(Timestamp old) {
@@ -163,10 +164,10 @@ TEST_F(PaddingTest, RetentionRemovesWhatTheLastRecordReplacedOrRemoved) {
   Compact(Write(brief.Remove("secret-key")));
   EXPECT_EQ(RowsWith("secret-"), "0");
   const std::string rows = RowsWith("");
-  const Position end = store->runtime().journal().Tails(support::Soon())->front().position;
+  const Position end = RuntimeOf(*store).journal().Tails(support::Soon())->front().position;
   Compact(SystemClock().Now());
   EXPECT_EQ(RowsWith(""), rows);
-  EXPECT_EQ(store->runtime().journal().Tails(support::Soon())->front().position, end);
+  EXPECT_EQ(RuntimeOf(*store).journal().Tails(support::Soon())->front().position, end);
 }
 
 TEST_F(PaddingTest, ItTakesNoPastThatIsWithinTheRetention) {

@@ -1,6 +1,7 @@
 #include "engine/past.h"
 
 #include "engine/store/backend.h"
+#include "engine/store/internals.h"
 #include "engine/store/past.h"
 #include "tests/engine/store/read_models.h"
 #include "tests/support/private_directory.h"
@@ -13,7 +14,7 @@ class PastTest : public LibraryTest {
   Tx Write(const Changes& changes) const {
     return store->Write([&](const Reader&) { return changes; }).value().tx;
   }
-  Timestamp TimeOfLastWrite() const { return store->runtime().main().Last()->at; }
+  Timestamp TimeOfLastWrite() const { return RuntimeOf(*store).main().Last()->at; }
 };
 
 TEST_F(PastTest, AKeyIsReadAtATransactionOrATime) {

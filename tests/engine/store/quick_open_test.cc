@@ -1,6 +1,7 @@
 // Store::Open skips replaced records and old audit entries.
 
 #include "engine/runtime/checkpoint_store.h"
+#include "engine/store/internals.h"
 #include "tests/engine/store/fixture.h"
 
 namespace engine::inline libhalo {
@@ -19,11 +20,11 @@ TEST_F(LibraryTest, OpenSkipsReplacedStatesButNoEvents) {
   ASSERT_TRUE(support::WaitFor([&] { return !checkpoints.ReadIndex()->empty(); }, support::Soon()));
   for (const bool uses : {true, false}) {
     const auto peer = Store::Open(url, {kAccounts, kLimits}, {.use_checkpoints = uses}).value();
-    const ViewPtr view = peer->runtime().main().Last();
+    const ViewPtr view = RuntimeOf(*peer).main().Last();
     for (const StreamView& stream : view->streams) {
       EXPECT_EQ(stream.has_skipped_rows, uses && stream.stream == kLimits.id());
       EXPECT_EQ(stream.image->StateDigest(),
-                store->runtime().main().Last()->Find(stream.stream)->image->StateDigest());
+                RuntimeOf(*store).main().Last()->Find(stream.stream)->image->StateDigest());
     }
     EXPECT_THAT(NumbersIn(peer->History(kLimits, "7")), ElementsAre(1, 2));
   }
@@ -41,10 +42,11 @@ TEST_F(LibraryTest, SubscriberWaitsUntilTheOlderAuditIsVerified) {
     };
     return std::shared_ptr<Engine>(held);
   };
-  const auto peer = Store::Open(open, {kNotes}, {.timeout = std::chrono::seconds(1)}).value();
-  Lane& lane = peer->runtime().audit();
+  const auto peer =
+      StoreInternals::Open(open, {kNotes}, {.timeout = std::chrono::seconds(1)}).value();
+  Lane& lane = RuntimeOf(*peer).audit();
   lane.follower().UseCheckpoints(
-      std::bind_front(SkipToNewestRows, std::ref(peer->runtime().journal()), 1));
+      std::bind_front(SkipToNewestRows, std::ref(RuntimeOf(*peer).journal()), 1));
   scans_left = 1;
   lane.follower().RebuildDiverged(std::vector{Store::AuditLog().id()});
   ASSERT_TRUE(support::WaitFor([&] { return lane.Last()->Whole().ok(); }, support::Soon()));

@@ -5,6 +5,7 @@
 
 #include "engine/past.h"
 #include "engine/runtime/checkpoint_writer.h"
+#include "engine/store/internals.h"
 #include "tests/engine/store/read_models.h"
 #include "tests/support/private_directory.h"
 #include "tests/support/seeded_random.h"
@@ -126,7 +127,7 @@ class ReadModelPropertyTest : public LibraryTest {
     }
     EXPECT_TRUE(answers.WaitForAll());
     EXPECT_EQ(answers.Count(StatusCode::kOk) + answers.Count(StatusCode::kAlreadyExists), 150);
-    return store->runtime().main().Last()->tx;
+    return RuntimeOf(*store).main().Last()->tx;
   }
 
   void ExpectAsJournal(const char* when) const {
@@ -140,7 +141,7 @@ class ReadModelPropertyTest : public LibraryTest {
   }
 
   bool HasSkippedRows(const Stream& stream) const {
-    return store->runtime().main().Last()->Find(stream.id())->has_skipped_rows;
+    return RuntimeOf(*store).main().Last()->Find(stream.id())->has_skipped_rows;
   }
 
   const EventTable<int> accounts{1, "accounts", AddNumber, CodecOfNumbers()};
@@ -160,7 +161,7 @@ TEST_F(ReadModelPropertyTest, EachEqualsOneThatIsComputedFromTheJournal) {
   const Tx early = WriteAtRandom();
   ExpectAsJournal("live");
   const Tx middle = WriteAtRandom();
-  EXPECT_GT(Raw(middle), store->runtime().committer().counters().batches)
+  EXPECT_GT(Raw(middle), RuntimeOf(*store).committer().counters().batches)
       << "some writes shared a commit";
 
   const PastStore past = PastStore::Open(url, declared_models, early).value();
@@ -177,7 +178,7 @@ TEST_F(ReadModelPropertyTest, EachEqualsOneThatIsComputedFromTheJournal) {
   ExpectAsJournal("after a restore");
   WriteAtRandom();
   ASSERT_OK(Commit(*store, Changes(1000, limits.Put("busy", "0"))));
-  Runtime& runtime = store->runtime();
+  Runtime& runtime = RuntimeOf(*store);
   ASSERT_OK(CheckpointWriter(runtime.journal(), runtime.engine().key_value(), {limits.id()}, 1,
                              [](Duration /*pause*/) { return true; })
                 .Run());

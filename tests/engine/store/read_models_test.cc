@@ -3,6 +3,7 @@
 #include "engine/reader.h"
 #include "engine/store/declarations.h"
 #include "engine/store/index_tree.h"
+#include "engine/store/internals.h"
 #include "engine/store/table_image.h"
 #include "engine/store/table_row.h"
 #include "tests/engine/store/read_models.h"
@@ -180,8 +181,8 @@ TEST_F(ReadModelTest, ProcessesThatDeclareDifferentOnesProveTheirReadsToEachOthe
   EXPECT_EQ(store->Read(sums, "odd", Freshness::kProven).value(), 3);
   EXPECT_EQ(plain->Read(kAccounts, "a", Freshness::kProven).value(), 3);
   for (const Stream& stream : {Stream(kAccounts), Stream(kLimits)}) {
-    const StreamView with = *store->runtime().main().Last()->Find(stream.id());
-    const StreamView without = *plain->runtime().main().Last()->Find(stream.id());
+    const StreamView with = *RuntimeOf(*store).main().Last()->Find(stream.id());
+    const StreamView without = *RuntimeOf(*plain).main().Last()->Find(stream.id());
     EXPECT_EQ(with.image->StateDigest(), without.image->StateDigest());
     EXPECT_EQ(with.fold_version, without.fold_version);
   }

@@ -2,6 +2,7 @@
 
 #include "engine/memory/memory.h"
 #include "engine/past.h"
+#include "engine/store/internals.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/clocks.h"
 #include "tests/support/private_directory.h"
@@ -53,7 +54,7 @@ TEST_F(StoreClockTest, ReadsAndPastStatesFollowTheBackendsClock) {
   const auto open = [&](const Catalogue& catalogue) {
     return std::shared_ptr<Engine>(memory::Open(catalogue, clock));
   };
-  const auto store = Store::Open(open, {kAccounts}).value();
+  const auto store = StoreInternals::Open(open, {kAccounts}).value();
   ASSERT_OK(store->Write(Deposit));
   EXPECT_THAT(FormatTimestamp(NowInARead(*store)), testing::StartsWith("2020-01-01"));
   EXPECT_EQ(store->ReadAsOf(kAccounts, "a", AsOf::Ago(std::chrono::days(1))).value(), 0);

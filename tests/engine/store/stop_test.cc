@@ -3,6 +3,7 @@
 
 #include "engine/postgres/shutdown.h"
 #include "engine/store/call.h"
+#include "engine/store/internals.h"
 #include "engine/store/timers.h"
 #include "engine/store/workers.h"
 #include "tests/engine/store/fixture.h"
@@ -121,7 +122,7 @@ TEST_F(LibraryOutageTest, HealthSaysWhyItIsNotReadyAndRecovers) {
 
 TEST_F(LibraryOutageTest, StopGivesUpOnTheDatabaseOnlyOnceItIsSilent) {
   store->Stop();
-  Engine& backend = store->runtime().engine();
+  Engine& backend = RuntimeOf(*store).engine();
   EXPECT_TRUE(backend.CheckReady(support::Soon()).ok());
   proxy->Hold(support::FaultProxy::Direction::kBoth);
   EXPECT_THAT(backend.CheckReady(Deadline::Infinite()),
@@ -137,8 +138,8 @@ TEST_F(LibraryTest, CancelledWriteNeverRunsItsFunction) {
   store->Stop();
   EXPECT_EQ(answers.Count(StatusCode::kCancelled), 1);
   engine->holds_writes = false;
-  ASSERT_TRUE(support::WaitFor([&] { return store->runtime().committer().counters().commands > 0; },
-                               support::Soon()));
+  ASSERT_TRUE(support::WaitFor(
+      [&] { return RuntimeOf(*store).committer().counters().commands > 0; }, support::Soon()));
   EXPECT_EQ(decisions, 0);
   EXPECT_EQ(OpenPeer()->Read(kAccounts, "a").value(), 0);
 }

@@ -1,5 +1,6 @@
 // A program goes back to a release that does not know the event `double`.
 
+#include "engine/store/internals.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"
 
@@ -50,7 +51,7 @@ TEST_F(StoppedKeysTest, OlderReleaseServesEveryOtherKey) {
   ASSERT_EQ(health.stopped_keys.size(), 1U);
   EXPECT_EQ(health.stopped_keys[0].table + "/" + health.stopped_keys[0].key, "accounts/a");
   const auto digest = [](Store& of) {
-    return of.runtime().main().Last()->Find(kAccounts.id())->image->StateDigest();
+    return RuntimeOf(of).main().Last()->Find(kAccounts.id())->image->StateDigest();
   };
   EXPECT_EQ(digest(*older), digest(*store));
 }

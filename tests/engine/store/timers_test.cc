@@ -45,7 +45,7 @@ TEST(TimersTest, AWriteChecksAsFewConditionsBesideAThousandWaitersAsBesideOne) {
   const std::shared_ptr<Engine> backend = memory::Open(catalogue);
   std::atomic<int> woken = 0;
   StoreCore core(backend, declared, {});
-  ASSERT_OK(core.Start(*backend, core.MakeSetup()));
+  ASSERT_OK(core.Start(core.MakeSetup()));
   const auto wait = [&] {
     core.AfterChange({kNotes}, *core.runtime().main().Last(), Deadline::Infinite(),
                      [&] { ++woken; });

@@ -2,6 +2,7 @@
 
 #include "engine/history.h"
 #include "engine/row_damage.h"
+#include "engine/store/internals.h"
 #include "engine/store/table_projection.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/seeded_random.h"
@@ -62,7 +63,7 @@ TEST_F(LibraryTest, IndependentWritesShareTransactionsAndKeepTheirHistories) {
     return Changes{kAccounts.Append(key, key), kNotes.Append(""), kAccounts.Append(key, "7")};
   };
   EXPECT_EQ(Race(20, append), 20);
-  EXPECT_LT(store->runtime().committer().counters().batches, 20U);
+  EXPECT_LT(RuntimeOf(*store).committer().counters().batches, 20U);
   for (int i = 0; i < 20; ++i) {
     EXPECT_THAT(NumbersIn(store->History(kAccounts, std::to_string(i))), ElementsAre(i, 7));
   }
@@ -201,11 +202,11 @@ TEST_F(LibraryTest, ServesTheRestoredStateAndCountsOnlyItsOwnLoss) {
   EXPECT_EQ(store->Read(kAccounts, "a").value(), 99);
   EXPECT_NE(version(), lost_version);
 
-  EXPECT_EQ(store->runtime().history_changes(), 1U);
+  EXPECT_EQ(RuntimeOf(*store).history_changes(), 1U);
   EXPECT_EQ(HistoryChanges(), in_process + 1);
-  EXPECT_EQ(other->runtime().history_changes(), 0U);
-  EXPECT_EQ(store->runtime().commit_times().LastHour(SystemClock().SinceBoot()).whole.count, 3U);
-  EXPECT_EQ(other->runtime().commit_times().LastHour(SystemClock().SinceBoot()).whole.count, 0U);
+  EXPECT_EQ(RuntimeOf(*other).history_changes(), 0U);
+  EXPECT_EQ(RuntimeOf(*store).commit_times().LastHour(SystemClock().SinceBoot()).whole.count, 3U);
+  EXPECT_EQ(RuntimeOf(*other).commit_times().LastHour(SystemClock().SinceBoot()).whole.count, 0U);
 }
 
 TEST(LibraryTableTest, WriteCopiesNoOtherState) {
@@ -215,9 +216,9 @@ TEST(LibraryTableTest, WriteCopiesNoOtherState) {
     accounts.push_back(kAccounts.Append(std::to_string(i), "1"));
   }
   ASSERT_OK(Commit(*store, accounts));
-  const ViewPtr before = store->runtime().main().Last();
+  const ViewPtr before = RuntimeOf(*store).main().Last();
   ASSERT_OK(Commit(*store, {kAccounts.Append("500", "1")}));
-  const ViewPtr after = store->runtime().main().Last();
+  const ViewPtr after = RuntimeOf(*store).main().Last();
   int shared = 0;
   for (const TableRowPtr& row : TableImage::In(*before, kAccounts).rows) {
     shared += &row == TableImage::In(*after, kAccounts).rows.Find(row->key) ? 1 : 0;

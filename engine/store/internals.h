@@ -1,0 +1,27 @@
+// Reaches the parts of a Store that programs do not see. The engine's tests use it.
+
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "engine/store/core.h"
+
+namespace engine::inline libhalo {
+
+using OpenBackend = std::function<absl::StatusOr<std::shared_ptr<Engine>>(const Catalogue&)>;
+
+struct StoreInternals {
+  // Works as Store::Open, on the backend that `open` returns. That must use `options.clock` too.
+  static absl::StatusOr<std::unique_ptr<Store>> Open(const OpenBackend& open,
+                                                     std::vector<Stream> streams,
+                                                     const StoreOptions& options = {});
+  static StoreCore& CoreOf(const Store& store) { return *store.core_; }
+};
+
+inline Runtime& RuntimeOf(const Store& store) {
+  return StoreInternals::CoreOf(store).runtime();
+}
+
+}  // namespace engine::inline libhalo
