@@ -121,17 +121,19 @@ def listed_tests(program: Program, test_filter: str) -> list[str]:
     return [name for name in names if "DISABLED_" not in name]
 
 
-def has_test(build: str, program: Program, pattern: str) -> bool:
+def has_test(build: str, program: Program, patterns: list[str]) -> bool:
     if is_script(program):
-        return bool(fnmatch.filter(listed_tests(program, "*"), pattern))
+        listed = listed_tests(program, "*")
+        return any(fnmatch.filter(listed, pattern) for pattern in patterns)
     texts = [source.read_text() for source in sources(build, program["cmd"][0])]
     names = [".".join(test) for text in texts for test in TEST.findall(text)]
     # A parameterised test is `Prefix/Suite.Case/Parameter`; the outer parts are made at run time.
-    parts = [part for part in pattern.split("/") if "." in part] or pattern.split("/")
+    parts = [part for pattern in patterns
+             for part in [each for each in pattern.split("/") if "." in each] or pattern.split("/")]
     instances = [re.findall(r'(?:_SUITE_P\(\s*|")(\w+)[,"]', text)
                  for text in texts if "INSTANTIATE_" in text]
     return any(fnmatch.filter(found, part) for part in parts if part != "*"
-               for found in [names, *instances]) or pattern == "*"
+               for found in [names, *instances]) or "*" in patterns
 
 
 def share_of(word: str) -> slice:
@@ -164,7 +166,7 @@ def select(build: str, *words: str) -> Selection:
         programs = [program for program in programs if program["name"] != "mutants"]
     patterns = [part if "*" in part else f"*{part}*" for part in name.split(":")]
     wanted = [pattern.split("-")[0] + "*" if "-" in pattern else pattern for pattern in patterns]
-    having = [program for program in programs if any(has_test(build, program, p) for p in wanted)]
+    having = [program for program in programs if has_test(build, program, wanted)]
     return Selection(name, having, ":".join(patterns))
 
 

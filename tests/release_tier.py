@@ -35,6 +35,7 @@ def deploy(*patterns: str) -> str:
 PARTS = {
     **shares("all", "test all", 2),
     **shares("mutants", "test mutants", 4),
+    "faults": "test faults",
     "asan-library": "test --asan library",
     "tsan-library": "test --tsan library",
     **shares("asan-servers", "test --asan servers", 3),

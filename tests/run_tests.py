@@ -176,8 +176,8 @@ def show_left_out(build: str, name: str) -> None:
     if name != "all":
         show_names("`./dev test all` runs the long tests of these programs",
                    list(filter(long_tests, select(build, "all").programs)))
-    print("\nleft out; `./dev test release` runs these:\n  every guard, the suite deploy, the "
-          "sanitizers, the whole sweep, the soak, the fuzzers")
+    print("\nleft out; `./dev test release` runs these:\n  every guard and fault, the suite "
+          "deploy, the sanitizers, the whole sweep, the soak, the fuzzers")
 
 
 def say(line: str) -> None:
