@@ -27,9 +27,7 @@ absl::Status PrepareBudgetBatch(BudgetBatch& batch) {
   const auto place = [](const BudgetBucket& b) { return std::tie(b.key, b.budget, b.start); };
   // Falling keys put `user:` first, so the rows that every batch needs are locked last. Releases
   // that disagree on this order would deadlock.
-  if (!GUARD("budgets.lock-order", false)) {
-    std::ranges::sort(batch.increments, std::greater(), place);
-  }
+  std::ranges::sort(batch.increments, std::greater(), place);
   std::vector<BudgetBucket> merged;
   for (BudgetBucket& next : batch.increments) {
     RETURN_IF_ERROR(CheckBudgetFields({next.budget, next.key}, next.spent));

@@ -17,7 +17,7 @@ using LastRows = std::map<StreamId, const Record*>;
 // time while the store's clock is behind. A stream's last digest covers all rows before it.
 LastRows LastRowsOf(std::span<const Record> rows) {
   LastRows last;
-  for (const Record& row : GUARD("committer.settle-last-rows", false) ? rows.first(1) : rows) {
+  for (const Record& row : rows) {
     last[row.stream] = &row;
   }
   return last;

@@ -161,9 +161,7 @@ absl::Status Follower::Backfill(Journal& journal, Deadline deadline,
     return status;
   }
   // A restore looks like damage here, but its state must be kept for the recovery.
-  if (!GUARD("backfill.restore-is-no-damage", false)) {
-    RETURN_IF_ERROR(ConfirmHistory(journal, *this, deadline));
-  }
+  RETURN_IF_ERROR(ConfirmHistory(journal, *this, deadline));
   if (is_wanted()) {
     Rebuild({&stream, 1}, WithReason(Reason::kAuditUnavailable, status));
   }

@@ -215,7 +215,7 @@ absl::Status StreamLoader::LeaveFloors(bool to_the_end) {
     }
     if (to_the_end) {
       followed.Stop(absl::DataLossError("the row at the floor is missing"));
-    } else if (GUARD_AGAINST("library.past-floor", true)) {
+    } else {
       loading.Clear();
       return absl::OutOfRangeError(
           absl::StrFormat("stream %d was compacted past that transaction: its state at that point "

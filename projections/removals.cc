@@ -15,10 +15,8 @@ namespace {
 
 // A write of this key then never shares a batch with the removal, even if the key is new.
 void ClaimKey(engine::StreamId stream, std::string_view key, engine::Footprint& footprint) {
-  if (!GUARD("removal.claims-keys", false)) {
-    footprint.Read(FactOf(stream, key));
-    footprint.Write(FactOf(stream, key));
-  }
+  footprint.Read(FactOf(stream, key));
+  footprint.Write(FactOf(stream, key));
 }
 
 template <class Image, class Table>

@@ -35,8 +35,7 @@ absl::Status NewFiles::MakeFolder(const std::filesystem::path& path) {
 }
 
 absl::StatusOr<engine::Fd> NewFiles::Create(const std::string& path, mode_t mode) {
-  const int only_new = GUARD("new-files.exclusive", false) ? 0 : O_EXCL;
-  engine::Fd file(open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | only_new, mode));
+  engine::Fd file(open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_EXCL, mode));
   if (file.get() < 0) {
     return errno == EEXIST ? absl::AlreadyExistsError(path + " exists already")
                            : engine::DiskError("cannot create " + path);

@@ -75,8 +75,7 @@ absl::StatusOr<JsonObject> VerifySavedState(int fd) {
 
 // Some file systems have only one of the two ways.
 bool NameWithoutReplacing(const std::string& partial, const std::string& path) {
-  const unsigned mode = GUARD("saved-state.new-file", false) ? 0 : RENAME_NOREPLACE;
-  return renameat2(AT_FDCWD, partial.c_str(), AT_FDCWD, path.c_str(), mode) == 0 ||
+  return renameat2(AT_FDCWD, partial.c_str(), AT_FDCWD, path.c_str(), RENAME_NOREPLACE) == 0 ||
          (errno != EEXIST && link(partial.c_str(), path.c_str()) == 0);
 }
 

@@ -167,13 +167,11 @@ absl::Status SaveReplacedState(const RestoreBackupFlags& flags, bool is_other,
     RETURN_IF_ERROR(view.status());
     known = is_other ? known : std::max(known, view->tx);
     // Saving would remove what an earlier restore has left for the next start.
-    if (!GUARD("restore-backup.twice", false)) {
-      RETURN_IF_ERROR(snapshots.KeepLost(lane, journal, engine::Deadline::Infinite()));
-    }
+    RETURN_IF_ERROR(snapshots.KeepLost(lane, journal, engine::Deadline::Infinite()));
     // With a snapshot of the replaced store, the next start would refuse the accepted one.
     if (GUARD_AGAINST("restore-backup.accepted", is_other)) {
       RETURN_IF_ERROR(snapshots.RemoveBefore(lane, engine::Tx{UINT64_MAX}));
-    } else if (!GUARD("restore-backup.denials", false)) {
+    } else {
       RETURN_IF_ERROR(snapshots.Save(lane, *view));
     }
   }

@@ -175,9 +175,7 @@ absl::Status DetachServerStore(engine::Engine& engine, const engine::Proposal& p
   RETURN_IF_ERROR(replicas.Check());
   // A mirror without a store id knows its store only by this key. It goes first, so that no crash
   // leaves it in a detached store.
-  if (!GUARD("detach.cursor-key", false)) {
-    RETURN_IF_ERROR(engine.key_value().Delete(kCursorKeyRow, StoreCallDeadline()));
-  }
+  RETURN_IF_ERROR(engine.key_value().Delete(kCursorKeyRow, StoreCallDeadline()));
   RETURN_IF_ERROR(Commit(
       store->committer(), [&](const engine::DecideContext&) { return proposal; },
       StoreCallDeadline()));

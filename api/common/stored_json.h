@@ -11,8 +11,7 @@ namespace api {
 
 // Returns null if the text is no JSON. Unlike a request's body, imported text may have U+0000.
 inline JsonValue ParseStoredJson(std::string_view text) {
-  const bool allow_nul = GUARD_AGAINST("json.stored-nul", true);
-  return ParseJson(text, JsonNumbers::kNearest, allow_nul).value.value_or(nullptr);
+  return ParseJson(text, JsonNumbers::kNearest, /*allow_nul=*/true).value.value_or(nullptr);
 }
 
 }  // namespace api

@@ -55,9 +55,6 @@ absl::Status FindAuditEntry(engine::Journal& journal, engine::StreamId audit, st
     }
     last = first - 1;
   }
-  if (GUARD("audit.expected-head", false)) {
-    return absl::OkStatus();  // Never, but without the guard.
-  }
   if (oldest > 1) {
     return absl::FailedPreconditionError(absl::StrFormat(
         "none of the audit entries %d to %d has the hash %s that was expected: it is from before "

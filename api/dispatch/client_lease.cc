@@ -48,8 +48,7 @@ std::string LeaseNamespaceOf(const Caller& caller, const std::string& adapter) {
         continue;
       }
       const std::string& own = grant.adapter.empty() ? adapter : grant.adapter;
-      owners.emplace(GUARD("leases.tenant", false) ? projections::Tenancy() : grant.tenant,
-                     GUARD("leases.adapter", false) ? "" : own);
+      owners.emplace(grant.tenant, own);
     }
   }
   std::string text;

@@ -21,9 +21,7 @@ absl::StatusOr<std::uint64_t> KindsVersionIn(const engine::View& view) {
 }  // namespace
 
 absl::Status Kinds::CheckCurrent(const engine::DecideContext& context) const {
-  if (!GUARD("kinds.footprint", false)) {
-    context.footprint.Read(projections::kKindsFact);
-  }
+  context.footprint.Read(projections::kKindsFact);
   ASSIGN_OR_RETURN(const std::uint64_t current, KindsVersionIn(context.view));
   return GUARD("kinds.current", current == version) ? absl::OkStatus() : PrepareAgainError();
 }

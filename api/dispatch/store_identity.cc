@@ -174,7 +174,7 @@ absl::Status StoreIdentity::Judge(const engine::View& view) {
               IdOrNone(id))));
     }
     // With the former id, other replicas would take this store for their own.
-    known_ = GUARD("identity.accepted-id", false) ? known_ : "";
+    known_ = "";
   }
   Admit(view);
   has_served_ = true;

@@ -117,8 +117,7 @@ class TransactionReader {
   const KindCatalog* const kinds_;
   const engine::Tx tx_;
   const engine::Deadline deadline_;
-  const schemas::SensitiveWords sensitive_ =
-      GUARD("transaction.masked", false) ? schemas::SensitiveWords() : MaskedWords();
+  const schemas::SensitiveWords sensitive_ = MaskedWords();
   std::vector<std::string> compacted_;
 };
 

@@ -45,9 +45,6 @@ engine::Duration Connection::IdleTimeout() const {
   if (!core_.draining()) {
     return core_.options().idle_timeout;
   }
-  if (GUARD("http.drain-grace", false)) {
-    return engine::Duration::zero();
-  }
   return has_answered_once_ ? kIdleGrace : kFirstRequestGrace;
 }
 

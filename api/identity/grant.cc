@@ -46,7 +46,7 @@ absl::Status ReadGrantMember(std::string_view name, const JsonValue& value, Gran
     if (!IsNameInGrant(value)) {
       return absl::InvalidArgumentError("adapter must be a name of 1 to 255 bytes");
     }
-  } else if (GUARD_AGAINST("grant.unknown-member", true)) {
+  } else {
     return absl::InvalidArgumentError("unknown field " + YamlString(name.substr(0, 64)));
   }
   return absl::OkStatus();

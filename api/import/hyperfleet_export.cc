@@ -57,7 +57,7 @@ class RowBatch {
       : database_(database), table_(table) {}
 
   void Add(const std::string& row) {
-    const std::string storable = GUARD("export.nul", false) ? row : WithoutNulEscapes(row);
+    const std::string storable = WithoutNulEscapes(row);
     rows_.append(rows_.empty() ? "[" : ",").append(storable);
     changed_ += storable == row ? 0 : 1;
     ++count_;

@@ -120,9 +120,6 @@ std::string ReportRowOf(const schemas::AdapterReport& report, std::string_view k
 }
 
 std::string WithoutNulEscapes(std::string json) {
-  if (GUARD("mirror.nul", false)) {
-    return json;
-  }
   for (std::size_t at = json.find('\\'); at != std::string::npos; at = json.find('\\', at + 2)) {
     if (json.compare(at, 6, "\\u0000") == 0) {
       json.replace(at, 6, "\\ufffd");

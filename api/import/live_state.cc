@@ -60,7 +60,7 @@ absl::Status LiveState::AddRecords(const std::vector<engine::Record>& records) {
       take_unkeyed(record);
     } else if ((record.flags & engine::RecordFlag::kTombstone) == 0) {
       newest[record.stream][record.key] = record.payload;
-    } else if (!GUARD("export.tombstones", false)) {
+    } else {
       newest[record.stream].erase(record.key);
     }
   }

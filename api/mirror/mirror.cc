@@ -54,9 +54,7 @@ class Mirror::Leadership {
         lease_ttl_(lease_ttl),
         check_interval_(std::min(kMirrorCheckInterval, lease_ttl / kMirrorMissedChecks)),
         silence_(check_interval_ * kMirrorMissedChecks),
-        token_(absl::StrFormat(
-            "%d-%016x", term.fence().token,
-            GUARD("mirror.random-token", false) ? 0 : engine::SystemRandom().NextU64())) {}
+        token_(absl::StrFormat("%d-%016x", term.fence().token, engine::SystemRandom().NextU64())) {}
 
   void Run() {
     mirror_.current_at_ = engine::SystemClock().SinceBoot();

@@ -211,18 +211,16 @@ absl::StatusOr<MirrorInspection> InspectMirror(engine::SqlSession& session) {
 }
 
 absl::StatusOr<MirrorClaim> MirrorTransaction::Begin(engine::Duration silence) {
-  const engine::Duration timeout =
-      GUARD("mirror.begin-timeout", false) ? kMirrorBatchTime : kMirrorBeginTime;
   steps_ = {{"begin isolation level read committed read write"},
             {kMirrorSettingsSql},
             {kMirrorLockSql},
             {kMirrorTablesSql, {MirrorTableNames()}}};
-  ASSIGN_OR_RETURN(const auto existing, Send(timeout));
+  ASSIGN_OR_RETURN(const auto existing, Send(kMirrorBeginTime));
   const bool lacked_tables = QueueMissingTables(existing);
   const auto silence_ms = std::chrono::ceil<std::chrono::milliseconds>(silence).count();
   steps_.push_back(
       {std::string(kMirrorClaimSql) + " for update", {absl::StrFormat("%d ms", silence_ms)}});
-  ASSIGN_OR_RETURN(const auto rows, Send(timeout));
+  ASSIGN_OR_RETURN(const auto rows, Send(kMirrorBeginTime));
   return rows.empty() ? MirrorClaim() : ParseMirrorClaim(rows[0], lacked_tables);
 }
 

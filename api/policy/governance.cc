@@ -57,7 +57,7 @@ const Field& GovernanceRecord() {
 // Reads one mapping of the section strictly, and marks `entry` at each fault.
 struct GovernanceReader {
   void Fail(std::string_view field, const std::string& message) const {
-    entry.is_faulty = GUARD_AGAINST("governance.fault-closes", true);
+    entry.is_faulty = true;
     section.faults.emplace_back(field.empty() ? path : MemberPath(path, field),
                                 message + "; until this is corrected, " + consequence);
   }

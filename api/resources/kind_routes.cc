@@ -26,9 +26,6 @@ class KindRoutes {
         dispatcher_.Add({RouteOf(api_, operation)});
       }
     }
-    if (GUARD("kinds.old-routes", false)) {
-      return patterns_.merge(gone);
-    }
     for (const auto& [key, pattern] : gone) {
       dispatcher_.Remove(key.first, pattern);
     }
@@ -79,10 +76,8 @@ class KindRoutes {
 std::function<void()> AddKindRoutes(const ResourceApi& api, Dispatcher& dispatcher) {
   const auto routes = std::make_shared<KindRoutes>(api, dispatcher);
   routes->Follow(*api.catalog.Newest());
-  if (!GUARD("kinds.new-routes", false)) {
-    dispatcher.router().OnMissingRoute(std::string(projections::kResourcesBase),
-                                       std::bind_front(&KindRoutes::Find, routes));
-  }
+  dispatcher.router().OnMissingRoute(std::string(projections::kResourcesBase),
+                                     std::bind_front(&KindRoutes::Find, routes));
   return [routes, &catalog = api.catalog, post = dispatcher.post()] {
     post([routes, &catalog] { routes->Follow(*catalog.Newest()); });
   };

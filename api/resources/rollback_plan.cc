@@ -73,7 +73,7 @@ absl::Status RollbackPlan::Take(const engine::Record& row) {
       row.previous == found->second->last) {
     found->second->last = row.position;
   } else {
-    found->second->is_outdated = !GUARD("rollback.outdated", false);
+    found->second->is_outdated = true;
   }
   return absl::OkStatus();
 }

@@ -119,10 +119,9 @@ class PostgresShadowStore final : public ShadowStore {
   }
 
   absl::StatusOr<bool> Reserve(const ShadowJob& job, std::int64_t cap, Deadline deadline) override {
-    const std::int64_t limit = GUARD("postgres.shadow-cap", false) ? kMaxShadowAmount : cap;
     const SqlQuery reserve{
         kReserveJobSql,
-        {job.id, scope_, job.experiment, job.reserved, key_id_, job.payload, worker_, limit}};
+        {job.id, scope_, job.experiment, job.reserved, key_id_, job.payload, worker_, cap}};
     const auto added = database_->Write({{kAddScopeSql, {scope_}}, reserve}, deadline);
     if (!GUARD("postgres.shadow-withdraw", added.ok())) {
       engine::MutexLock lock(mutex_);

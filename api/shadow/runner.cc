@@ -193,7 +193,7 @@ void Runner::TendUntilDrained() {
 
 absl::Status Runner::Tend() {
   std::vector<std::string> ids;
-  if (!GUARD("shadow.heartbeat", false)) {
+  {
     MutexLock lock(mutex_);
     ids.assign(held_.begin(), held_.end());
   }

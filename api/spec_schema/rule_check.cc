@@ -119,10 +119,8 @@ class RuleRun {
   void Apply(const ValidationRule& rule, const std::vector<cel::Value>& variables) {
     const absl::StatusOr<cel::Value> result = Evaluate(rule.condition, variables);
     if (!result.ok() || result->kind() != cel::Value::Kind::kBool) {
-      if (GUARD_AGAINST("schema.rule-error", true)) {
-        Fail("cannot evaluate the rule `" + rule.name +
-             "`: " + (result.ok() ? "it gives no boolean" : engine::MessageOf(result.status())));
-      }
+      Fail("cannot evaluate the rule `" + rule.name +
+           "`: " + (result.ok() ? "it gives no boolean" : engine::MessageOf(result.status())));
       is_over_ = is_over_ || absl::IsResourceExhausted(result.status());
     } else if (!GUARD("schema.rule", result->boolean())) {
       Fail(MessageFor(rule, variables), rule.field_path, rule.constraint);

@@ -26,8 +26,7 @@ constexpr std::size_t ReserveOf(std::size_t limit) {
 // `limit`. Beyond that a tenant must have fewer places than are left of the reserve, which a lone
 // tenant never has.
 inline bool HasPlace(std::size_t limit, std::size_t used, std::size_t own) {
-  const std::size_t reserve = GUARD("fair.reserve", false) ? 0 : ReserveOf(limit);
-  return used < limit || used - limit + (GUARD("fair.last-places", false) ? 0 : own) < reserve;
+  return used < limit || used - limit + own < ReserveOf(limit);
 }
 
 // Each tenant's items keep their order, and the tenants take turns. An item has a member `tenant`.
@@ -42,7 +41,7 @@ class FairQueue {
   bool empty() const { return size_ == 0; }
   std::size_t size() const { return size_; }
   std::size_t CountOf(std::string_view tenant) const {
-    const auto found = by_tenant_.find(KeyOf(tenant));
+    const auto found = by_tenant_.find(tenant);
     return found == by_tenant_.end() ? 0 : found->second->items.size();
   }
 
@@ -104,15 +103,11 @@ class FairQueue {
   };
   using LineIterator = typename std::list<Line>::iterator;
 
-  static std::string_view KeyOf(std::string_view tenant) {
-    return GUARD("fair.turns", false) ? std::string_view() : tenant;
-  }
-
   LineIterator LineOf(std::string_view tenant) {
-    if (const auto found = by_tenant_.find(KeyOf(tenant)); found != by_tenant_.end()) {
+    if (const auto found = by_tenant_.find(tenant); found != by_tenant_.end()) {
       return found->second;
     }
-    const auto line = lines_.insert(lines_.end(), {std::string(KeyOf(tenant))});
+    const auto line = lines_.insert(lines_.end(), {std::string(tenant)});
     by_tenant_.emplace(line->tenant, line);
     return line;
   }

@@ -128,9 +128,7 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(const Catalogue& catalogue, Options
   }
   RETURN_IF_ERROR(writer->Run("begin immediate"));
   ASSIGN_OR_RETURN(Catalogue merged, sqlite::MergeCatalogue(*writer, catalogue));
-  if (!GUARD("sqlite.raises-format", false)) {
-    RETURN_IF_ERROR(sqlite::RaiseFormat(*writer, sqlite::kCurrentFormat).status());
-  }
+  RETURN_IF_ERROR(sqlite::RaiseFormat(*writer, sqlite::kCurrentFormat).status());
   RETURN_IF_ERROR(writer->Run("commit"));
   ASSIGN_OR_RETURN(files.mark, sqlite::OpenMark(files.directory, merged.size()));
   auto engine =

@@ -140,8 +140,7 @@ absl::StatusOr<Restored> PrepareRestore(const RestoreOptions& options, sqlite::C
     RETURN_IF_ERROR(options.check_backup ? options.check_backup(rows) : absl::OkStatus());
     RETURN_IF_ERROR(EmptyLog(directory));
     RETURN_IF_ERROR(options.before_replacing ? options.before_replacing() : absl::OkStatus());
-    RETURN_IF_ERROR(GUARD("restore-backup.keep", false) ? absl::OkStatus()
-                                                        : KeepStore(directory, keep));
+    RETURN_IF_ERROR(KeepStore(directory, keep));
   }
   return Restored{*std::move(tails), has_store};
 }

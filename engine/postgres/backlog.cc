@@ -88,7 +88,7 @@ absl::Status CopyBacklog(const Source& source, const AllTails& ends, const Strea
   // Postgres cannot stop at a transaction, so the position limits what it reads in vain.
   const Position limit{Raw(range.after.position) + kNewsRowLimit};
   range.last = std::min(copied.position, limit);
-  range.through = GUARD("postgres.backlog-others", false) ? ends.last_tx : whole;
+  range.through = whole;
   Tx end = Next(whole);
   const auto hand_on = [&](std::span<const Record> rows) {
     for (const Record& row : rows) {

@@ -21,10 +21,8 @@ absl::StatusOr<bool> RaiseBarrierOn(const Source& source, const Result& applied)
   }
   std::vector<Step> steps;
   // The lock waits for an append that has passed the trigger already.
-  if (!GUARD("postgres.barrier-waits", false)) {
-    steps.push_back(
-        {source.statements.lock, Params().Int64(LimitsFor(source.deadline).statement_ms)});
-  }
+  steps.push_back(
+      {source.statements.lock, Params().Int64(LimitsFor(source.deadline).statement_ms)});
   const Statement raise{
       "", absl::StrFormat(
               "update halo_schema_migrations set min_binary_schema = %1$d where version = %1$d",

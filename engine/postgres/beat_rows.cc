@@ -81,8 +81,7 @@ std::vector<FoldedStream> FoldedStreamsAt(const Result& rows, int row) {
 }  // namespace
 
 Step SweepBeats() {
-  const Duration range = GUARD("postgres.beats-range", false) ? std::chrono::days(1) : kSweptRange;
-  return {kSweepBeatsSql, Params().Micros(range)};
+  return {kSweepBeatsSql, Params().Micros(kSweptRange)};
 }
 
 Step WriteBeat(const Replica& self) {
@@ -105,7 +104,7 @@ Step WriteBeat(const Replica& self) {
   params.Array(std::move(positions)).Array(std::move(folds)).Array(std::move(states));
   params.Array(std::move(histories)).Text(AsPrintableAscii(self.version));
   params.Text(AsPrintableAscii(self.host)).Array(std::move(leases));
-  params.Int64(GUARD("postgres.beats-order", false) ? 0 : SystemClock().SinceBoot().count());
+  params.Int64(SystemClock().SinceBoot().count());
   return {kWriteBeatSql, std::move(params)};
 }
 

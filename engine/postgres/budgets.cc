@@ -136,9 +136,7 @@ Params BudgetRangeParams(const std::vector<BudgetRange>& ranges) {
 Step LockCounters(const std::vector<BudgetRange>& counters) {
   std::set<int> locks;
   for (const BudgetRange& counter : counters) {
-    if (!GUARD("postgres.reservation-lock", false)) {
-      locks.insert(static_cast<unsigned char>(Sha256Of(counter.key)[0]) % kCounterLocks);
-    }
+    locks.insert(static_cast<unsigned char>(Sha256Of(counter.key)[0]) % kCounterLocks);
   }
   ArrayParam ascending(kInt4Oid, locks.size());
   for (const int lock : locks) {
@@ -162,7 +160,7 @@ class PostgresBudgets final : public Budgets {
     const auto& rows = batch.increments;
     Params params;
     params.Text(batch.id)
-        .Int64(GUARD("postgres.batch-once", false) ? 0 : kBudgetBatchMemoryMicros)
+        .Int64(kBudgetBatchMemoryMicros)
         .Array(BudgetColumn(rows, &BudgetBucket::budget))
         .Array(BudgetColumn(rows, &BudgetBucket::key))
         .Array(BudgetColumn(rows, &BudgetBucket::start))

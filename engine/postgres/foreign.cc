@@ -63,9 +63,7 @@ absl::StatusOr<std::unique_ptr<SqlTransaction>> BeginForeign(const Options& opti
   for (const char* setting : {"set local time zone 'UTC'", "set local jit = off"}) {
     RETURN_IF_ERROR(foreign->Run(setting, {}).status());
   }
-  if (!GUARD("import.row-security", false)) {
-    RETURN_IF_ERROR(foreign->Run("set local row_security = off", {}).status());
-  }
+  RETURN_IF_ERROR(foreign->Run("set local row_security = off", {}).status());
   return foreign;
 }
 

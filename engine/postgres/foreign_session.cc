@@ -70,7 +70,7 @@ class ForeignSession final : public SqlSession {
 absl::StatusOr<std::unique_ptr<SqlSession>> OpenFirstWritable(
     const std::shared_ptr<UrlSource>& url, const std::function<bool()>& is_wanted) {
   const auto check = [is_wanted] {
-    return GUARD("mirror.gives-up", false) || is_wanted()
+    return GUARD("mirror.gives-up", is_wanted())
                ? absl::OkStatus()
                : absl::CancelledError("the session is no longer wanted");
   };

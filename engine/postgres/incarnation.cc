@@ -41,8 +41,7 @@ absl::Status CheckPing(const Source& source, std::vector<Result>& results, Durat
   const absl::StatusOr<Origin> origin = OriginOf(results.back(), kServerStart);
   results.pop_back();
   RETURN_IF_ERROR(source.connection.CloseOnError(origin.status()));
-  return GUARD("postgres.ask-present", false) ? absl::OkStatus()
-                                              : CheckIncarnation(source, *origin);
+  return CheckIncarnation(source, *origin);
 }
 
 }  // namespace

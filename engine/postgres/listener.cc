@@ -55,9 +55,7 @@ void Listener::ListenUntilStopped() {
     if (connection.ok()) {
       pause = Duration::zero();
       Log(Severity::kInfo, "wake-ups arrive by notification");
-      if (!GUARD("postgres.listen-catch-up", false)) {
-        target_.catch_up();  // Notifications from before the LISTEN are lost.
-      }
+      target_.catch_up();  // Notifications from before the LISTEN are lost.
       SetListening(true);
       failure = Receive(**connection);
       SetListening(false);

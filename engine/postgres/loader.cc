@@ -48,9 +48,7 @@ class PostgresLoader final : public Loader {
     settings.Text(limits.LockText()).Text("0").Text(statements_.schema_path).Int64(0);
     RETURN_IF_ERROR(Run(statements_.settings, std::move(settings)).status());
     RETURN_IF_ERROR(Run({"", "set local idle_in_transaction_session_timeout = 0"}).status());
-    if (!GUARD("import.lock", false)) {
-      RETURN_IF_ERROR(Run(statements_.lock, Params().Int64(limits.statement_ms)).status());
-    }
+    RETURN_IF_ERROR(Run(statements_.lock, Params().Int64(limits.statement_ms)).status());
     // The lock has limited the time of statements, and an import's may take long.
     RETURN_IF_ERROR(Run({"", "set local statement_timeout = 0"}).status());
     RETURN_IF_ERROR(CheckEmpty("halo_journal"));

@@ -20,9 +20,6 @@ namespace {
 
 enum AppendColumn { kIsDone, kAppendClock, kHasStandby, kFoundTails, kFoundNews, kFoundAnswers };
 
-// Mutants pass this for a limit.
-constexpr Timestamp kNever{std::int64_t{1} << 60};
-
 OptimisticOutcome Missed(std::optional<LockedState> found = {}) {
   return {{CommitOutcome::Kind::kFailed, absl::AbortedError("the journal is not as expected")},
           std::move(found)};
@@ -33,8 +30,7 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
   PostgresOptimisticTransaction(const WriteContext& context, Pool::Lease lease, Guess guess)
       : context_(context), lease_(std::move(lease)), guess_(std::move(guess)) {
     const Duration now = SystemClock().SinceBoot();
-    clock_ = GUARD("postgres.guess-clock", false) ? guess_.clock.Earliest(now)
-                                                  : guess_.clock.Latest(now);
+    clock_ = guess_.clock.Latest(now);
     expected_.news.origin = origin();
     expected_.tails = guess_.ends.tails;
     expected_.last_tx = guess_.ends.last_tx;
@@ -136,19 +132,14 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
 
   // The order is that of halo_append's parameters.
   Params Arguments(const Question& assumed, const Appending& appending, Deadline deadline) const {
-    const std::vector<Fence> no_fences;
-    const std::vector<std::string> no_keys;
     Params params = InsertParams(appending.rows);
     params.Append(KeepParams(appending.answers));
-    params.Append(
-        FenceJudgeParams(GUARD("postgres.guess-fences", false) ? no_fences : assumed.fences));
-    params.Append(AnswersParams(GUARD("postgres.guess-keys", false) ? no_keys : assumed.answers));
+    params.Append(FenceJudgeParams(assumed.fences));
+    params.Append(AnswersParams(assumed.answers));
     params.Time(guess_.ends.server_start).Int32(guess_.ends.journal_oid);
     AddExpectedTails(params);
-    params.Time(clock_).Time(GUARD("postgres.guess-in-time", false) ? kNever : expires());
-    params.Time(GUARD("postgres.guess-deadline", false)
-                    ? kNever
-                    : guess_.clock.Earliest(SystemClock().SinceBoot() + deadline.Remaining()));
+    params.Time(clock_).Time(expires());
+    params.Time(guess_.clock.Earliest(SystemClock().SinceBoot() + deadline.Remaining()));
     params.Bool(GUARD_AGAINST("postgres.guess-standbys", lease_->must_be_synchronous()));
     params.Bool(is_replicated_);
     params.Int64(lease_->mark());

@@ -185,8 +185,7 @@ absl::StatusOr<std::vector<ServerParams>> ServerPicker::AddressesOf(const Server
   }
   ASSIGN_OR_RETURN(const std::vector<std::string> addresses,
                    lookups_.Resolve(name, deadline, shutdown_.get()));
-  std::vector<ServerParams> servers(GUARD("postgres.each-address", false) ? 1 : addresses.size(),
-                                    host);
+  std::vector<ServerParams> servers(addresses.size(), host);
   for (std::size_t i = 0; i < servers.size(); ++i) {
     servers[i]["hostaddr"] = addresses[i];
   }

@@ -36,7 +36,7 @@ const std::string kMarkedSql = absl::StrFormat(
     " where l.locktype = 'advisory' and l.classid = %d and l.objsubid = 1"
     " and l.database = (select d.oid from pg_catalog.pg_database d"
     "  where d.datname = pg_catalog.current_database())) t",
-    GUARD("postgres.slow-call", false) ? "" : "call %", kMarkClass);
+    "call %", kMarkClass);
 
 enum MarkedColumn { kMarkedName, kMarkedMark, kIsStalled, kWaitsForStandby };
 const Statement& kListMarkedSql = *new Statement{

@@ -75,7 +75,7 @@ absl::Status CheckpointMonitor::CheckFaults() {
   faults.insert(wrong.begin(), wrong.end());
   faults_ = faults.size();
   Follower& follower = runtime_.main().follower();
-  for (const StreamId stream : GUARD("checkpoint.damage-keeps-state", false) ? faults : wrong) {
+  for (const StreamId stream : wrong) {
     const auto is_affected = [&] {
       const ViewPtr view = follower.view();
       return view->Find(stream) != nullptr && view->Find(stream)->has_skipped_rows;

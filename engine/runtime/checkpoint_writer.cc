@@ -96,9 +96,7 @@ absl::Status CheckpointWriter::RunStream(const StreamTail& tail, Pass& pass) {
              absl::IsDataLoss(store_.Read(tail.stream, stored->second).status())) {
     pass.usable = {};
   }
-  if (!GUARD("checkpoint.every-row", false)) {
-    RETURN_IF_ERROR(ReadTo(tail.position, pass.rows));
-  }
+  RETURN_IF_ERROR(ReadTo(tail.position, pass.rows));
   if (auto& damaged = faults_[CheckpointFault::kDamagedRow]; damaged.erase(tail.stream) > 0) {
     RETURN_IF_ERROR(store_.WriteFaults(CheckpointFault::kDamagedRow, damaged));
     Log(Severity::kInfo, "the stream verifies again",

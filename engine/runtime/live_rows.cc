@@ -53,7 +53,7 @@ absl::Status LiveRows::ReadToFloor(Journal& journal, const std::function<bool()>
         RETURN_IF_ERROR(CheckFollows(row, cursor_.position, cursor_.digest));
       } else if (row.checksum != RowChecksum(row)) {
         return Damage(row, "the checksum does not match the row");
-      } else if (!GUARD("live-rows.floor", false)) {
+      } else {
         RETURN_IF_ERROR(proof.Covers(row.position)
                             ? proof.Take(row, cursor_)
                             : Damage(row, "the row at the floor is missing"));

@@ -39,9 +39,7 @@ std::vector<PageRange> UnusedRangesOf(std::string_view page, std::size_t header)
   const std::size_t cells = BigEndianAt(page, header + 3, 2);
   const std::size_t content = BigEndianAt(page, header + 5, 2);
   std::size_t end = content == 0 ? page.size() : content;
-  if (!GUARD("sqlite.clear-gaps", false)) {
-    ranges.push_back({header + (is_leaf ? 8 : 12) + 2 * cells, end});
-  }
+  ranges.push_back({header + (is_leaf ? 8 : 12) + 2 * cells, end});
   for (std::size_t block = BigEndianAt(page, header + 1, 2);
        block >= end && block + 4 <= page.size(); block = BigEndianAt(page, block, 2)) {
     end = block + std::max<std::size_t>(BigEndianAt(page, block + 2, 2), 4);
@@ -65,9 +63,6 @@ class PageFile {
     return page;
   }
   absl::Status Write(std::uint64_t number, const std::string& page, PageRange range) const {
-    if (GUARD("sqlite.clear-only-unused", false)) {
-      range = {0, page.size()};
-    }
     return writer_.StatusOf(file_->pMethods->xWrite(file_, page.data() + range.from,
                                                     static_cast<int>(range.to - range.from),
                                                     OffsetOf(number) + Signed(range.from)));
@@ -138,7 +133,7 @@ absl::StatusOr<std::uint64_t> ClearFreeSpace(Connection& writer, std::uint64_t d
     std::vector<PageRange> ranges;
     if (const auto unused = free_pages.find(number); unused == free_pages.end()) {
       ranges = UnusedRangesOf(page, number == 1 ? kFileHeaderBytes : 0);
-    } else if (!GUARD("sqlite.clear-free-pages", false)) {
+    } else {
       ranges.push_back({unused->second, page.size()});
     }
     for (const auto& [from, to] : ranges) {

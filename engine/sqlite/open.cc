@@ -95,11 +95,10 @@ absl::StatusOr<std::unique_ptr<Connection>> OpenWriter(const Directory& director
   ASSIGN_OR_RETURN(auto writer,
                    OpenChecked(directory, ReadMark(directory), parameters, lost_streams));
   sqlite3_db_config(writer->handle(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 0, nullptr);
-  RETURN_IF_ERROR(writer->RunScript(
-      absl::StrFormat("rollback; pragma journal_mode = wal; pragma synchronous = %s; pragma "
-                      "journal_size_limit = 16777216; pragma secure_delete = on; "
-                      "pragma busy_timeout = 100",
-                      GUARD("sqlite.sync-before-ack", false) ? "normal" : "full")));
+  RETURN_IF_ERROR(
+      writer->RunScript("rollback; pragma journal_mode = wal; pragma synchronous = full; "
+                        "pragma journal_size_limit = 16777216; pragma secure_delete = on; "
+                        "pragma busy_timeout = 100"));
   // After a failed sync the log can hold a commit that is only in the page cache. The checkpoint
   // writes it again. A full disk does not stop the start, so that reads are served.
   if (absl::Status status = writer->RunScript("pragma wal_checkpoint(truncate)");

@@ -102,8 +102,8 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenBackendForReading(const std::string&
   RETURN_IF_ERROR(CheckSameProgram(stored, wanted));
   Catalogue present = wanted;
   std::erase_if(present, [&stored](const StreamSpec& spec) {
-    return GUARD_AGAINST("library.past-registers", true) &&
-           std::ranges::count(stored, spec.id, &StreamSpec::id) == 0;
+    return GUARD_AGAINST("library.past-registers",
+                         std::ranges::count(stored, spec.id, &StreamSpec::id) == 0);
   });
   return postgres::Open(present, database);
 }

@@ -41,8 +41,7 @@ std::string CompactionLease(const Retentions& retentions) {
   for (const auto& [stream, retention] : retentions) {
     absl::StrAppendFormat(&numbers, "%d ", Raw(stream));
   }
-  return absl::StrFormat("halo/compaction/%016x",
-                         GUARD("library.compaction-lease", false) ? 0 : Checksum64(numbers));
+  return absl::StrFormat("halo/compaction/%016x", Checksum64(numbers));
 }
 
 Retentions NamedRetentions(const std::vector<Stream>& streams) {
@@ -94,9 +93,7 @@ absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& o
   auto core = std::make_shared<StoreCore>(engine, std::move(declared), options);
   RETURN_IF_ERROR(core->Start(core->MakeSetup()));
   // This cannot be undone, so it waits until the store has proven to be the program's own.
-  if (!GUARD("library.barrier", false)) {
-    RETURN_IF_ERROR(engine->RaiseBarrier(Deadline::Infinite()).status());
-  }
+  RETURN_IF_ERROR(engine->RaiseBarrier(Deadline::Infinite()).status());
   Runtime& runtime = core->runtime();
   runtime.roster().SetHost(ProcessName());
   runtime.clock().Confirm(options.confirmed_time);

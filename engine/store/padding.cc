@@ -113,9 +113,7 @@ absl::Status Purge(StoreCore& core, const Stream& table, Duration timeout) {
                         [done] { done(true); });
     }).IgnoreError();
   }
-  const Position floor =
-      GUARD("library.purge-floor", false) ? Position{Raw(padding.first) - 1} : padding.first;
-  RETURN_IF_ERROR(RaiseFloor(core, table, floor, timeout));
+  RETURN_IF_ERROR(RaiseFloor(core, table, padding.first, timeout));
   RETURN_IF_ERROR(FetchAndWait(core, {runtime.main(), Deadline::After(timeout)}).status());
   if (runtime.history_changes() != history) {
     return absl::UnavailableError("the store's history has changed");

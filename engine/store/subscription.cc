@@ -135,7 +135,7 @@ absl::StatusOr<std::vector<Record>> ReadPage(StoreCore& core, const View& view,
   const auto enqueue = [&](std::size_t feed) -> absl::Status {
     ASSIGN_OR_RETURN(const Record* next, feeds[feed].Peek(deadline));
     if (next != nullptr) {
-      heads.emplace(GUARD_AGAINST("library.merge-order", true) ? next->tx : Tx(), feed);
+      heads.emplace(next->tx, feed);
     }
     return absl::OkStatus();
   };

@@ -62,7 +62,7 @@ std::string FactOf(const Place& place, std::optional<std::string_view> index_key
 
 absl::Status CheckIndexesKnown(const TableImage& image) {
   RETURN_IF_ERROR(image.failure);
-  return GUARD("library.index-beside-stopped", false) ? absl::OkStatus() : image.CheckNoneStopped();
+  return image.CheckNoneStopped();
 }
 
 const Place* ViewReader::Locate(const Stream& declared) const {

@@ -79,7 +79,7 @@ absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide, std::size_
   status = status.ok() ? CheckUnique(trial) : status;
   if (status.ok()) {
     if (records_before > 0 && records_.size() > records_before) {
-      records_[records_before].begins_transaction = GUARD_AGAINST("library.reaction-number", true);
+      records_[records_before].begins_transaction = true;
     }
     return status;
   }
@@ -172,8 +172,8 @@ absl::Status ViewReader::TryDerived(const TableSpec& table, const Record& event,
     RETURN_IF_ERROR(keys.ok() ? keys.status() : RefusalOfTrial(table.stream, keys.status()));
     const Place& place = *declared_.Locate(derived).value();
     // A derived table with a fault has no states on which its second function could be tried.
-    if (GUARD("library.derived-trial", false) ||
-        !TableImage::In(view_, derived).derived[place.slot].fault.ok()) {
+    if (GUARD("library.derived-trial",
+              !TableImage::In(view_, derived).derived[place.slot].fault.ok())) {
       continue;
     }
     for (const std::string& key : *keys) {
@@ -218,9 +218,7 @@ void ViewReader::NoteIndexEntries(const TableSpec& table, const TableRow* before
         continue;
       }
       const Place* index = declared_.Locate(table.indexes[own.index]).value();
-      if (GUARD_AGAINST("library.tracks-entries", true)) {
-        context_->footprint.Write(FactOf(*index, own.key, row->key));
-      }
+      context_->footprint.Write(FactOf(*index, own.key, row->key));
       if (is_gained && index->declared.definition().is_unique) {
         trial.claims[index].push_back(own.key);
       }
@@ -230,9 +228,7 @@ void ViewReader::NoteIndexEntries(const TableSpec& table, const TableRow* before
 
 void ViewReader::SetRow(const Place& place, std::string fact, const TableRow* before,
                         TableRowPtr row, Trial& trial) {
-  if (GUARD_AGAINST("library.tracks-writes", true)) {
-    context_->footprint.Write(fact);
-  }
+  context_->footprint.Write(fact);
   const auto [changed, is_first] = changed_.try_emplace(fact);
   trial.replaced.try_emplace(
       std::move(fact),

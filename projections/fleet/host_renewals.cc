@@ -77,10 +77,8 @@ std::vector<engine::RecordDraft> DraftReportOrRenewal(const Reports& reports,
   // Whole reports and removals claim this key too, so none of them shares a batch with the repeat.
   const std::string next =
       FactOf(Reports::kStream, ReportKey(report.host, host->table().number() + 1));
-  if (GUARD_AGAINST("reports.repeat-conflicts", true)) {
-    footprint.Read(next);
-    footprint.Write(next);
-  }
+  footprint.Read(next);
+  footprint.Write(next);
   schemas::HostRenewal renewal;
   if (host->renewals.newest.size() > 0) {
     renewal = schemas::DecodeHostRenewal(host->renewals.newest).value();

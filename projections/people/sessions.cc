@@ -13,16 +13,15 @@ constexpr std::int64_t kSessionSecond = 1'000'000'000;
 
 // A count would repeat after a restore, and revive the cookies that carry it. The number is above
 // all that older releases have counted, and exact as a double.
-std::uint64_t GenerationAfter(std::uint64_t previous) {
+std::uint64_t NewGeneration() {
   constexpr std::uint64_t kLeast = std::uint64_t{1} << 51;
-  return GUARD("session.random-generation", false) ? previous + 1
-                                                   : kLeast + engine::SystemRandom().Below(kLeast);
+  return kLeast + engine::SystemRandom().Below(kLeast);
 }
 
 engine::RecordDraft DraftEpochAfter(const SessionEpoch& last, const SessionRevocations& revocations,
                                     std::string_view key, std::string_view by,
                                     const engine::DecideContext& context) {
-  const SessionEpoch next{GenerationAfter(last.generation), last.NextNanos(context.clock)};
+  const SessionEpoch next{NewGeneration(), last.NextNanos(context.clock)};
   flatbuffers::FlatBufferBuilder body;
   const auto id = body.CreateString(key);
   const auto table = schemas::CreateSessionRevocation(body, id, next.generation, next.nanos,

@@ -64,7 +64,7 @@ Judgement JudgeDueDeletion(const ResourceEntry& entry, const ScheduledDeletion& 
         "a resource of another kind or tenant refers to it, or to one below it; a second DELETE "
         "names the referrers that you can see";
   }
-  return refusal && !GUARD("deletion.refusal-names", false) ? Refuse(*refusal) : judgement;
+  return GUARD_AGAINST("deletion.refusal-names", refusal) ? Refuse(*refusal) : judgement;
 }
 
 Judgement JudgePostponement(const ResourceEntry& entry, const ScheduledDeletion& schedule,
@@ -112,9 +112,7 @@ std::chrono::seconds DelayOf(const ResourceEntry& entry, const RuleContext& cont
     if (const schemas::ScheduledDeletion* schedule = next.table().scheduled_deletion()) {
       longest = std::max(longest, std::chrono::seconds(schedule->delay_seconds()));
     }
-    if (!GUARD("deletion.cascade", false)) {
-      std::ranges::copy(resources.Children(next.id()), std::back_inserter(left));
-    }
+    std::ranges::copy(resources.Children(next.id()), std::back_inserter(left));
     std::ranges::copy(resources.Sources(next.id()), std::back_inserter(left));
   }
   return longest;

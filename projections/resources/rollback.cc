@@ -242,7 +242,7 @@ engine::RecordDraft DraftReturn(const RollbackStep& step, std::string_view actor
   }
   if (only_cancels) {
     state.generation = entry->table().generation();
-  } else if (!GUARD("rollback.generation", false)) {
+  } else {
     state.generation = step.generation;
     RaiseGeneration(state, context.recovery);
   }

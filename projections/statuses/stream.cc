@@ -126,9 +126,7 @@ std::string StatusStream::KeyOf(const Tombstone& tombstone) {
 // Any record counts, because a rewind puts one back after the renewal that names it.
 void RenewalJoin::Note(const engine::Record& record) {
   const StatusKey key(record.key);
-  if (key.is_renewal || GUARD_AGAINST("renewal.any-order", true)) {
-    changed_.emplace(std::string(key.resource_id));
-  }
+  changed_.emplace(std::string(key.resource_id));
 }
 
 void RenewalJoin::Run(Tables& tables, SharedNames& types) {

@@ -130,9 +130,7 @@ void BecomeWatchdog(const WatchdogSetup& setup) {
   if (write(kResults, &error, sizeof(error)) > 0) {
     RelayExit(command);
   }
-  if (setup.ends_session) {
-    EndOwnSession(setup.grace);
-  }
+  EndOwnSession(setup.grace);
   _exit(1);
 }
 

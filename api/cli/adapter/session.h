@@ -31,7 +31,6 @@ struct WatchdogSetup {
   int output;
   int errors;
   engine::Duration grace;  // This much time lies between its SIGTERM and its SIGKILL.
-  bool ends_session;
   std::function<int(pid_t& command)> spawn;  // It returns zero or an errno.
 };
 

@@ -92,8 +92,7 @@ std::string LastLinesOf(const std::string& written) {
 
 // Returns the end of what a command wrote, for a message.
 std::string MaskedEndOf(const std::string& written, const std::vector<std::string>& secrets) {
-  const std::string masked =
-      MaskedOutput(GUARD("adapter.cut-password", false) ? LastLinesOf(written) : written, secrets);
+  const std::string masked = MaskedOutput(written, secrets);
   return PrintableLines(LastLinesOf(masked));
 }
 
@@ -206,7 +205,6 @@ class Subprocess {
                               .output = output_.pipe.reader.get(),
                               .errors = errors_.pipe.reader.get(),
                               .grace = invocation_.grace_without_lease,
-                              .ends_session = GUARD_AGAINST("adapter.watchdog", true),
                               .spawn = [&](pid_t& command) {
                                 return posix_spawnp(&command, argv[0], &files, &attributes,
                                                     argv.data(), envp.data());

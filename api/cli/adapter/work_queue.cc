@@ -32,7 +32,6 @@ void WorkQueue::Observe(const Observation& seen) {
   const auto [place, is_new] = entries_.try_emplace(seen.id, Entry{seen, {seen.id}});
   Entry& entry = place->second;
   if (is_new) {
-    entry.seen.tenant = GUARD("adapter.turns", false) ? "" : seen.tenant;
     named_[seen.name].insert(seen.id);
   }
   const bool lost_success =

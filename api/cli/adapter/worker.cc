@@ -47,7 +47,7 @@ JsonValue DataOf(const Subject& subject, RunResult& result) {
       return *std::move(parsed.value);
     }
   }
-  return GUARD("adapter.keeps-data", false) ? JsonValue() : ValueAt(subject.report, "data");
+  return ValueAt(subject.report, "data");
 }
 
 JsonArray ConditionsOf(const Subject& subject, const RunResult& result) {

@@ -59,7 +59,7 @@ std::string FailureIn(const JsonValue& report, const JsonValue& resource) {
 void PrintReports(const JsonArray& resources, const MaskFlags& mask, std::ostream& out) {
   // The longest failure sets the width of every row.
   constexpr std::size_t kFailureBytes = 60;
-  const auto words = GUARD("cli.mask-reports", false) ? schemas::SensitiveWords() : mask.words();
+  const auto words = mask.words();
   JsonArray rows;
   for (const JsonValue& resource : resources) {
     for (const JsonValue& report : ListAt(resource, "status.reports")) {

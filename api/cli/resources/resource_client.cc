@@ -379,10 +379,8 @@ absl::StatusOr<Reply> ResourceClient::Change(const char* method, const std::stri
     request.headers.emplace_back(kReasonHeader, PercentEncode(reason_));
   }
   // A key made from the content would replay the old answer after the resource was deleted.
-  if (!GUARD("cli.resource-key", false)) {
-    request.headers.emplace_back(
-        "Idempotency-Key", engine::NewUuidV7(engine::SystemClock().Now(), engine::SystemRandom()));
-  }
+  request.headers.emplace_back(
+      "Idempotency-Key", engine::NewUuidV7(engine::SystemClock().Now(), engine::SystemRandom()));
   if (!GUARD("cli.resource-if-match", etag.empty())) {
     request.headers.emplace_back("If-Match", etag);
   }
@@ -468,9 +466,7 @@ absl::Status ResourceClient::Watch(const std::string& parameters,
                                    const KeptConnection::Reader& reader) {
   TransferRequest request = RequestTo("/api/v1/watch?" + parameters);
   // A silent watch must leave time for another before the deadline.
-  request.timeout = GUARD("cli.watch-silent", false)
-                        ? kWatchTime
-                        : std::clamp(deadline_.Remaining() / 3, kShortestWatchTime, kWatchTime);
+  request.timeout = std::clamp(deadline_.Remaining() / 3, kShortestWatchTime, kWatchTime);
   absl::Status ended = Attempt(watches_, "GET", std::move(request), reader).status();
   // Whatever dropped the watch may have dropped the idle connection too.
   if (absl::IsUnavailable(ended)) {
@@ -480,9 +476,6 @@ absl::Status ResourceClient::Watch(const std::string& parameters,
 }
 
 std::string SearchText(std::string_view value) {
-  if (GUARD("cli.search-text", false)) {
-    return absl::StrFormat("'%s'", value);
-  }
   return absl::StrFormat("'%s'", Substitute(value, {{"\\", "\\\\"}, {"'", "\\'"}}));
 }
 

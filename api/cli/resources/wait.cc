@@ -97,7 +97,7 @@ std::string ExplainUnmet(ResourceClient& client, const Kind& kind, const Goal& g
                             Printable(failure));
     }
   }
-  return GUARD("cli.mask-wait", false) ? lines : schemas::TextMask(mask.words()).Text(lines);
+  return schemas::TextMask(mask.words()).Text(lines);
 }
 
 absl::Status TimedOut(ResourceClient& client, const WaitFlags& flags, const Goal& goal,

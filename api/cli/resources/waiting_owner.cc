@@ -21,8 +21,7 @@ absl::StatusOr<JsonValue> FindWaitingOwner(ResourceClient& client, std::string o
 
 absl::Status AskWhetherOwnersStay(ResourceClient& client, const std::string& id) {
   const std::string path = "resources/" + PercentEncode(id) + "/restore?dryRun=All";
-  return GUARD("cli.unseen-owner", false) ? absl::OkStatus()
-                                          : client.Change("POST", path, JsonObject()).status();
+  return client.Change("POST", path, JsonObject()).status();
 }
 
 }  // namespace api::cli::resources

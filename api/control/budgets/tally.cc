@@ -181,11 +181,9 @@ std::optional<engine::BudgetRange> BudgetTally::RangeToReserve() const {
   for (const auto& [start, spent] : CounterOrEmpty(stored_, key_).buckets) {
     plain += start < range.from ? engine::Spend() : spent;
   }
-  if (!GUARD("budgets.moved-limit", false)) {
-    const engine::Spend moved = SpendLess(range.limit, Net(key_).Spent()) += plain;
-    range.limit = {range.limit.nano_usd > 0 ? moved.nano_usd : 0,
-                   range.limit.tokens > 0 ? moved.tokens : 0};
-  }
+  const engine::Spend moved = SpendLess(range.limit, Net(key_).Spent()) += plain;
+  range.limit = {range.limit.nano_usd > 0 ? moved.nano_usd : 0,
+                 range.limit.tokens > 0 ? moved.tokens : 0};
   // The store would take a limit that has fallen to zero for no limit.
   const bool is_gone = (rule_->limit.nano_usd > 0 && range.limit.nano_usd == 0) ||
                        (rule_->limit.tokens > 0 && range.limit.tokens == 0);

@@ -114,9 +114,8 @@ absl::Status PlanRequestNotices(NoticeRound& round, engine::Journal& journal,
   }
   RETURN_IF_ERROR(engine::ImageIn<projections::Requests>(round.records.view()).status());
   const std::uint64_t end = Raw(round.records.view().Find(schemas::kRequestsStream)->position);
-  const std::uint64_t first = GUARD("notices.no-history", false) ? 0 : Raw(start);
   std::uint64_t cursor =
-      stored ? static_cast<std::uint64_t>(JsonFields(*stored).Integer("position")) : first;
+      stored ? static_cast<std::uint64_t>(JsonFields(*stored).Integer("position")) : Raw(start);
   // The journal holds what has no room yet.
   const int room = round.RoomFor("request");
   if (stored && (cursor == end || room == 0)) {

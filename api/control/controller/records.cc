@@ -24,7 +24,7 @@ absl::StatusOr<engine::Proposal> ProposeWrite(const Write& write, const engine::
                                               const engine::InTerm& term) {
   ASSIGN_OR_RETURN(const auto* before, DocumentsIn(seen, write.stream));
   ASSIGN_OR_RETURN(const auto* now, DocumentsIn(context.view, write.stream));
-  const auto* old = (GUARD("controller.replaces-unseen", false) ? now : before)->Find(write.id);
+  const auto* old = before->Find(write.id);
   if (old == nullptr && !write.body) {
     return engine::Proposal();
   }

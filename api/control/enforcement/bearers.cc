@@ -36,9 +36,7 @@ absl::StatusOr<Bearer> Bearers::OfToken(std::string_view token, const policy::Po
   if (!ClaimsToBeCredential(token)) {
     return OfDevice(TokenHash(token), view);
   }
-  return GUARD("enforce.forged-credential", false)
-             ? Bearer()
-             : Bearer{Bearer::Standing::kInvalid, "invalid credential"};
+  return Bearer{Bearer::Standing::kInvalid, "invalid credential"};
 }
 
 absl::StatusOr<Bearer> Bearers::OfPerson(std::string user, std::vector<std::string> groups,

@@ -106,9 +106,7 @@ absl::Status Eraser::CleanFiles(const std::function<absl::Status()>& go_on) {
   const engine::MutexLock lock(cleaning_);
   ASSIGN_OR_RETURN(const ErasureState state, ErasureStateIn(*store_.main().Last()));
   if (state.mark != 0 && state.mark != cleaned_) {
-    absl::Status status = GUARD("erasure.snapshots", false)
-                              ? absl::OkStatus()
-                              : store_.ReplaceSnapshotsBefore(state.clean_from);
+    absl::Status status = store_.ReplaceSnapshotsBefore(state.clean_from);
     status.Update(ClearFreeSpace(state.mark, go_on));
     RETURN_IF_ERROR(status);
   }
@@ -120,7 +118,7 @@ absl::Status Eraser::ClearFreeSpace(std::uint64_t mark,
                                     const std::function<absl::Status()>& go_on) {
   engine::KeyValue& rows = store_.engine().key_value();
   ASSIGN_OR_RETURN(const auto cleared, rows.Get(kClearedSpaceKey, EraserDeadline()));
-  if (GUARD("erasure.free-space", false) || (cleared && cleared->value == std::to_string(mark))) {
+  if (GUARD("erasure.free-space", cleared && cleared->value == std::to_string(mark))) {
     return absl::OkStatus();
   }
   if (std::exchange(clearing_, mark) != mark) {

@@ -181,7 +181,7 @@ class ErasureJob {
         continue;
       }
       // The row at the floor stays, and a tombstone's key may be the subject's id.
-      const Position floor = GUARD("erasure.floor-row", false) ? last : Next(last);
+      const Position floor = Next(last);
       floors[tail.stream] = floor;
       const auto pad = [&tail](const engine::DecideContext& context,
                                const engine::InTerm& term) -> absl::StatusOr<StepDecision> {

@@ -73,8 +73,7 @@ absl::Status SignedHead::SignRemoval(const Ed25519Key& key, engine::Timestamp at
                             details["through"], details["throughHash"], details["cutoff"],
                             engine::FormatTimestamp(at))
           : absl::StrFormat("halos.audit.erase.v3\n%s\n%d\n%s\n", log, since, details["subject"]);
-  return GUARD("heads.signed-removals", false) ? absl::OkStatus()
-                                               : AddSignature(*this, key, text, entry);
+  return AddSignature(*this, key, text, entry);
 }
 
 bool SignedHead::IsSignedBy(const Ed25519Key& key) const {

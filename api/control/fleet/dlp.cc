@@ -76,9 +76,7 @@ class DlpCommand final : public engine::Command {
         progress_(std::move(progress)) {}
 
   engine::Deadline deadline() const override { return deadline_; }
-  const engine::RetryKey* retry_key() const override {
-    return GUARD("dlp.once", false) ? nullptr : &key_;
-  }
+  const engine::RetryKey* retry_key() const override { return &key_; }
   engine::Proposal Decide(const engine::DecideContext& /*context*/) override {
     return {.records = {}, .audit = entry_, .audits_alone = true};
   }

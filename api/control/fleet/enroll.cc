@@ -35,9 +35,7 @@ Response RefuseEnrollment() {
 // The token is used up, so that it stays dead if the clock is set back.
 Decision RefuseLateToken(const Fleet& fleet, engine::RecordDraft use) {
   Decision decision{RefuseEnrollment()};
-  if (!GUARD("enroll.late-is-used", false)) {
-    decision.proposal.records.push_back(std::move(use));
-  }
+  decision.proposal.records.push_back(std::move(use));
   decision.committed = [&fleet](engine::Tx) { fleet.limiter.Count("enroll", "expired"); };
   return decision;
 }

@@ -40,9 +40,8 @@ std::string KeyOfAdvance(const Rollout& rollout, const policy::ChangeTarget& tar
   if (rollout.experiment != nullptr) {
     parts.emplace_back(evidence::TreatmentDigest(rollout.policy, *rollout.experiment));
   }
-  return absl::StrFormat(
-      "%s/%s/%.32s", rollout.name, TextOr(rollout.json, "step", "-"),
-      GUARD("quorum.bound-to-step", false) ? "" : TokenHash(CanonicalJson(parts)));
+  return absl::StrFormat("%s/%s/%.32s", rollout.name, TextOr(rollout.json, "step", "-"),
+                         TokenHash(CanonicalJson(parts)));
 }
 
 // Approvals end with a halt, and do not come back when the rollout returns to their step.
@@ -53,7 +52,7 @@ std::string RunOfLiveStep(const rollouts::State& state, const Rollout& rollout) 
       run = "-" + TokenHash(entry.hash).substr(0, 12);
     }
   }
-  return GUARD("quorum.bound-to-run", false) ? "" : run;
+  return run;
 }
 
 }  // namespace

@@ -59,7 +59,7 @@ absl::StatusOr<StepDecision> DecideIncidentFreeze(const Call& call, bool is_froz
       JsonResponse(200, CanonicalJson(JsonObject{{"frozen", is_frozen}, {"changed", changes}}))};
   if (changes) {
     // A recovery tells freezes apart by this time. That of the rows can stand still.
-    const engine::Timestamp at = GUARD("freeze.own-time", false) ? context.now : context.clock;
+    const engine::Timestamp at = context.clock;
     const JsonObject body{
         {"by", call.caller.actor}, {"reason", reason}, {"at", engine::FormatTimestamp(at)}};
     ASSIGN_OR_RETURN(decision.proposal,

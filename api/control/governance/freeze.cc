@@ -65,7 +65,7 @@ Incident IncidentIn(const engine::View& view) {
   ActiveFreeze incident{policy::kIncidentFreeze, "the stored freeze cannot be read"};
   const auto documents = engine::ImageIn<projections::Documents>(view);
   if (!documents.ok()) {
-    return GUARD_AGAINST("freeze.unreadable", true) ? Incident(incident) : std::nullopt;
+    return incident;
   }
   const projections::Document* document = (*documents)->Find({kFreezeKind, incident.name});
   if (document == nullptr) {

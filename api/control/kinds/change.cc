@@ -99,9 +99,7 @@ absl::Status CheckRoomForKind(const KindChange& change, const projections::Store
 
 absl::Status CheckKindIsUnused(const std::string& kind, const engine::DecideContext& context) {
   ASSIGN_OR_RETURN(const auto* image, engine::ImageIn<projections::ResourcesImage>(context.view));
-  if (!GUARD("kinds.unused-in-batch", false)) {
-    context.footprint.ReadPrefix("r/");
-  }
+  context.footprint.ReadPrefix("r/");
   const std::size_t count = image->Count({.kind = kind});
   return GUARD("kinds.unused", count == 0)
              ? absl::OkStatus()

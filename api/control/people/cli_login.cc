@@ -104,8 +104,8 @@ class CliLogin {
         "cli-secret/" +
         TokenHash(JsonFields::OfBody(request.body(), kMaxCliLoginBody).Text("secret"));
     auto found = rows_.Get(row, request.deadline());
-    if (found.ok() && *found && (*found)->value != kCliPending &&
-        GUARD_AGAINST("cli-login.secret-once", true)) {
+    if (found.ok() && *found &&
+        GUARD_AGAINST("cli-login.secret-once", (*found)->value != kCliPending)) {
       found = rows_.Take(row, request.deadline());
     }
     if (!found.ok()) {
@@ -136,7 +136,7 @@ class CliLogin {
     if (!GUARD("cli-login.session-only", is_browser)) {
       return ControlError(403, "only a browser's session can confirm a login");
     }
-    return GUARD("cli-login.guesses", false) ? std::nullopt : RefuseBlockedLogin(parts_, call);
+    return RefuseBlockedLogin(parts_, call);
   }
 
   Response LookUp(const Call& call) {
@@ -158,7 +158,7 @@ class CliLogin {
   // The command gets this very session. A new one would let a session renew itself for ever,
   // without the provider and the rules of a login.
   Response Decide(bool confirms, const Call& call) {
-    const auto login = Find(call, /*spends=*/GUARD_AGAINST("cli-login.code-once", true));
+    const auto login = Find(call, /*spends=*/true);
     if (!login.ok()) {
       return RefuseCode(call, login.status());
     }

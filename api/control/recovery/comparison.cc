@@ -136,9 +136,6 @@ class HistoryComparer {
       fork_.latest = std::min(input_.kept->tx, input_.now->tx);
     }
     RETURN_IF_ERROR(CompareCursors());
-    if (GUARD("recovery.fork", false)) {
-      fork_.proven = fork_.latest = input_.now->tx;
-    }
     FindEarlierHistory();
     for (const StreamId stream : input_.streams) {
       CollectKeys(stream);
@@ -269,10 +266,10 @@ class HistoryComparer {
 
   // Older releases can write an equal row in both histories, but not after the clock has moved on.
   absl::StatusOr<std::optional<Record>> LastProvenRow(StreamId stream, Position end) {
-    ASSIGN_OR_RETURN(auto last,
-                     FindLastRow(journal_, stream, end, StepDeadline, [this](const Record& row) {
-                       return row.tx <= fork_.proven || row.at < newest_equal_end_;
-                     }));
+    ASSIGN_OR_RETURN(
+        auto last, FindLastRow(journal_, stream, end, StepDeadline, [this](const Record& row) {
+          return GUARD("recovery.fork", row.tx <= fork_.proven) || row.at < newest_equal_end_;
+        }));
     NoteCommon(last ? HistoryPoint{last->tx, last->at} : HistoryPoint());
     return last;
   }

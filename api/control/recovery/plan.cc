@@ -48,9 +48,7 @@ Timestamp TimeOfFreeze(const schemas::Document& document) {
 
 // An edit of an inactive user is no new deactivation, and neither is one that a recovery repeats.
 Timestamp TimeOfUser(const schemas::DirectoryUser& user) {
-  const auto deactivated =
-      GUARD("recovery.deactivation-time", false) ? std::nullopt : user.deactivated_at();
-  return {deactivated.value_or(user.modified_at())};
+  return {user.deactivated_at().value_or(user.modified_at())};
 }
 
 // A denial that can be lifted is known by the time of its decision, which a repetition keeps.

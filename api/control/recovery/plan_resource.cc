@@ -141,7 +141,7 @@ std::map<std::string, projections::LostWrite> FindWritesOfResource(const KeyDiff
     // The lost history may have gone on to an undo that this replica did not see.
     writes[projections::kUncertainSuffix] =
         write("resource.delete", schedule->by(), schedule->requested_time(),
-              GUARD_AGAINST("deletion.lost-request", true));
+              /*is_uncertain=*/true);
   }
   return writes;
 }

@@ -46,9 +46,7 @@ policy::ChangeTarget TargetOfRequest(const policy::Policy& org,
   auto target = policy::ChangeTarget::OfRings(org, {request.ring});
   const policy::Ring* ring = org.FindRing(request.ring);
   if (request.kind == "mcp-server" && ring != nullptr) {
-    if (GUARD_AGAINST("quorum.shared-profile", true)) {
-      AddRingsOnProfile(org, ring->profile, target.rings);
-    }
+    AddRingsOnProfile(org, ring->profile, target.rings);
     return target;
   }
   if (GUARD_AGAINST("quorum.joined-ring", request.kind == "ring-opt-in")) {

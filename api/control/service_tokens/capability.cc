@@ -186,7 +186,7 @@ Response CreateServiceToken(const Host& host, engine::Duration max_life, const C
   return CommitUnderLease(
       host.store, kServiceTokenLease, call,
       std::bind_front(DecideNewServiceToken, std::cref(call), std::cref(*order)),
-      /*answers_secret=*/GUARD_AGAINST("service-token.shown-once", true));
+      /*answers_secret=*/true);
 }
 
 absl::StatusOr<StepDecision> DecideServiceTokenEnd(const Call& call, const std::string& reason,

@@ -58,10 +58,8 @@ Gate::Verdict ServiceTokenGate::Admit(Access /*access*/, Call& call) {
 
 Denial ServiceTokenGate::RefuseGuess(const Call& call, std::string_view why) const {
   Response refusal = RefuseServiceToken(*call.request, ProblemCode::kInvalidCredentials, why);
-  return GUARD("service-token.guesses", false)
-             ? Denial{std::move(refusal)}
-             : shared_.limiter.RefuseGuess(FailureClass::kOperator, kServiceTokenFlow, call,
-                                           std::move(refusal));
+  return shared_.limiter.RefuseGuess(FailureClass::kOperator, kServiceTokenFlow, call,
+                                     std::move(refusal));
 }
 
 std::optional<Denial> ServiceTokenGate::Confirm(Access access, Call& call, const ProvenView& view) {

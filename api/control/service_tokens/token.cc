@@ -111,7 +111,7 @@ JsonObject ServiceToken::Record() const {
     record["scope"] = scope;
   } else if (is_grant_known && !grant.is_for_control_plane()) {
     // In the stored format, `role` always means a role without limits, so here it is empty.
-    record["role"] = GUARD("service-token.hidden-role", false) ? grant.role : "";
+    record["role"] = "";
     record["grant"] = grant.ToJson();
   }
   if (!creator_scope.empty()) {

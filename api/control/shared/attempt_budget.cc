@@ -18,7 +18,7 @@ std::string ClientKey(const std::string& address) {
   if (IN6_IS_ADDR_V4MAPPED(&bytes)) {
     return inet_ntop(AF_INET, bytes.s6_addr + 12, text.data(), text.size());
   }
-  std::fill_n(bytes.s6_addr + 8, GUARD("limiter.network", false) ? 0 : 8, 0);
+  std::fill_n(bytes.s6_addr + 8, 8, 0);
   return inet_ntop(AF_INET6, &bytes, text.data(), text.size()) + std::string("/64");
 }
 

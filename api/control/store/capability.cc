@@ -69,7 +69,7 @@ std::vector<Flag> SavedStateCapability::Flags() {
       return absl::OkStatus();
     }
     const absl::StatusOr<engine::ViewPtr> state = LoadSavedState(path);
-    if (state.ok() && !GUARD("saved-state.recovers", false)) {
+    if (GUARD_AGAINST("saved-state.recovers", state.ok())) {
       states->push_back(*state);
     }
     return GUARD("saved-state.readable", state.ok())

@@ -8,7 +8,7 @@ namespace api {
 namespace {
 
 std::array<std::string, 3> IssuerSourceKey(const FetchOptions& issuer) {
-  return {issuer.url, GUARD("issuers.authority", false) ? "" : issuer.ca_file, issuer.token_file};
+  return {issuer.url, issuer.ca_file, issuer.token_file};
 }
 
 }  // namespace

@@ -53,11 +53,13 @@ class ClaimPattern {
       return pattern_ == text;
     }
     const bool has_nul = text.find('\0') != std::string::npos;
-    std::ranges::replace(text, '/', slash_);
+    std::ranges::replace(text, '/', kSlash);
     return !has_nul && RE2::FullMatch(text, *expression_);
   }
 
  private:
+  static constexpr char kSlash = '\0';
+
   std::string Expression() const {
     std::string expression = "(?s)";
     bool in_class = false;
@@ -77,14 +79,13 @@ class ClaimPattern {
       } else {
         const char literal = pattern_[c == '\\' ? ++i : i];
         expression +=
-            RE2::QuoteMeta(std::string(1, !in_class && literal == '/' ? slash_ : literal));
+            RE2::QuoteMeta(std::string(1, !in_class && literal == '/' ? kSlash : literal));
       }
     }
     return expression;
   }
 
   const std::string pattern_;
-  const char slash_ = GUARD("workload.slashes", false) ? '/' : '\0';
   std::optional<RE2> expression_;
 };
 

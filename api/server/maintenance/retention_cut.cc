@@ -31,7 +31,7 @@ absl::StatusOr<SlowestSink> FindSlowestSink(const engine::View& main,
                                             const RetentionOptions& options) {
   ASSIGN_OR_RETURN(std::set<std::string> names, StoredSinkNames(main));
   std::erase_if(names, [&options](const std::string& name) {
-    return GUARD("retention.foreign-sinks", false) || options.retired_sinks.contains(name);
+    return GUARD("retention.foreign-sinks", options.retired_sinks.contains(name));
   });
   names.insert(options.sinks.begin(), options.sinks.end());
   SlowestSink slowest;
