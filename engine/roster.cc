@@ -14,7 +14,7 @@ std::vector<Roster::Member> Roster::Heard::Members() const {
   for (const Replica& replica : pulse.replicas) {
     const std::chrono::microseconds silence(pulse.now.micros - replica.at.micros);
     Member member{replica, replica.name == self, silence <= patience, replica.host};
-    if (GUARD("roster.silent", member.is_live)) {
+    if (member.is_live) {
       member.leases = replica.leases;
     }
     std::ranges::sort(member.leases);

@@ -32,8 +32,7 @@ void TellPolicySource(const std::string& source) {
 
 absl::StatusOr<bool> ReadsServer(const SourceFlags& flags, bool needs_files) {
   const bool is_named = flags.has_directory || needs_files;
-  if (flags.server.url.empty() &&
-      (is_named || GUARD_AGAINST("cli.checkout-first", IsInPolicyDirectory()))) {
+  if (flags.server.url.empty() && (is_named || IsInPolicyDirectory())) {
     TellPolicySource(flags.has_directory ? "the policy in " + flags.directory
                                          : "the policy in the current directory");
     return false;

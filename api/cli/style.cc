@@ -53,8 +53,7 @@ Tone ToneOfCell(std::string_view noun, std::string_view text) {
 
 bool IsTerminalStream(const std::ostream& out) {
   return (&out == &std::cout || &out == &std::cerr) &&
-         GUARD("cli.terminal-only",
-               isatty(&out == &std::cout ? STDOUT_FILENO : STDERR_FILENO) == 1);
+         isatty(&out == &std::cout ? STDOUT_FILENO : STDERR_FILENO) == 1;
 }
 
 bool IsStyledStream(const std::ostream& out) {

@@ -22,7 +22,7 @@ void EventIds::Append(const HistoryCursor& cursor, std::string& out) {
   const engine::MutexLock lock(mutex_);
   slots_.resize(kIdSlots);
   Slot& slot = slots_[SlotOf(cursor)];
-  if (GUARD("watch.shared-id", slot.id.empty() || slot.cursor != cursor)) {
+  if (slot.id.empty() || slot.cursor != cursor) {
     slot = {cursor, seal_.Show(cursor)};
     ++sealed_;
   }

@@ -125,8 +125,7 @@ void Connection::Refuse(Refusal refusal, std::string detail) {
 
 void Connection::Render(const Request& request, Response response) {
   has_answered_once_ = true;
-  keeps_alive_ = keeps_alive_ && GUARD("http.end-keep-alive", core_.keeps_alive()) &&
-                 response.source == nullptr;
+  keeps_alive_ = keeps_alive_ && core_.keeps_alive() && response.source == nullptr;
   is_closing_ = !keeps_alive_;
   CompressFor(request, response);
   AppendAnswerHead(request, response,

@@ -95,7 +95,7 @@ class Mirror::Leadership {
     ASSIGN_OR_RETURN(const MirrorClaim claim, transaction.Begin(silence_));
     // A new term inherits the lag of the last one.
     const engine::Duration written_at = engine::SystemClock().SinceBoot() - claim.age;
-    if (GUARD_AGAINST("mirror.inherits-lag", written_at < mirror_.current_at_.load())) {
+    if (written_at < mirror_.current_at_.load()) {
       mirror_.current_at_ = written_at;
     }
     ASSIGN_OR_RETURN(const engine::Cursors from, Admit(claim));

@@ -205,7 +205,7 @@ class SpecTypeWriter {
     JsonArray required;
     for (const auto& [name, property] : rules.properties) {
       properties[name] = Use(property, depth);
-      if (demanded.contains(name) && GUARD("openapi.default-optional", !MayGetDefault(id, name))) {
+      if (demanded.contains(name) && !MayGetDefault(id, name)) {
         required.emplace_back(name);
       }
     }

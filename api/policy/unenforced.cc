@@ -7,7 +7,7 @@ namespace api::policy {
 std::vector<Issue> UnenforcedSections(const Policy& policy) {
   std::vector<Issue> warnings;
   const auto name = [&](const Document& document, const std::string& path) {
-    if (!GUARD("policy.unenforced", IsEmptyValue(ValueAt(document.json, path)))) {
+    if (!IsEmptyValue(ValueAt(document.json, path))) {
       const std::string section = &document == &policy.root ? path : "gateway." + path;
       warnings.push_back({false, section,
                           "Halo carries " + section + " into the snapshot and does not enforce it",

@@ -45,7 +45,7 @@ void Notifier::SendUntilStopped() {
 
 bool Notifier::WaitForTurn(Deadline not_before, bool last_failed) {
   MutexLock lock(mutex_);
-  while (!is_stopping_ && !GUARD("postgres.notify-rate", not_before.HasPassed())) {
+  while (!is_stopping_ && !not_before.HasPassed()) {
     stopped_.WaitUntil(mutex_, not_before);
   }
   while (!is_stopping_ && !is_due_ && !last_failed) {

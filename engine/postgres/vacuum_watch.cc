@@ -31,7 +31,7 @@ absl::StatusOr<Duration> VacuumWatch::Look(Connection& connection, Duration now,
   if (!looks_.empty() && next < looks_.back().first) {
     looks_.clear();  // Another server answers.
   }
-  while (!looks_.empty() && GUARD("postgres.vacuum-blocked", looks_.front().first <= oldest)) {
+  while (!looks_.empty() && looks_.front().first <= oldest) {
     looks_.pop_front();
   }
   looks_.emplace_back(next, now);

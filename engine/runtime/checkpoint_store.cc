@@ -229,8 +229,7 @@ std::vector<StreamCheckpoint> LoadCheckpoints(const CheckpointStore& store,
     faults.merge(wrong);
     absl::Status status;
     for (const auto& [stream, head] : index) {
-      if (std::ranges::count(streams, stream) == 0 ||
-          !GUARD("checkpoint.least-rows", Raw(head.floor.position) >= least_rows) ||
+      if (std::ranges::count(streams, stream) == 0 || Raw(head.floor.position) < least_rows ||
           !GUARD("checkpoint.only-states", std::ranges::count(allowed, stream) > 0) ||
           GUARD_AGAINST("checkpoint.has-fault", faults.contains(stream))) {
         continue;

@@ -194,8 +194,7 @@ void WorkQueue::Conclude(Entry& entry, const Job& job, JobEnd end) {
     }
   } else {
     if (end != JobEnd::kUnchanged) {
-      entry.retry_lane =
-          GUARD_AGAINST("adapter.timed-out-lane", end == JobEnd::kTimedOut) ? kBackground : kRetry;
+      entry.retry_lane = end == JobEnd::kTimedOut ? kBackground : kRetry;
       entry.retry_at =
           now + engine::NthPause(++entry.failures, backoff_, std::max(backoff_, kLongestBackoff));
     }
@@ -207,7 +206,7 @@ void WorkQueue::Conclude(Entry& entry, const Job& job, JobEnd end) {
 WorkQueue::Choice WorkQueue::Choose(engine::Duration now) {
   const auto in_background = static_cast<std::size_t>(std::ranges::count_if(
       running_, [](const auto& one) { return one.second.lane == kBackground; }));
-  const bool has_room = GUARD("adapter.room", in_background < max_background_);
+  const bool has_room = in_background < max_background_;
   const auto rank = [](Lane lane, const Tenant& tenant) {
     return std::tuple(lane == kBackground, tenant.turn, lane);
   };

@@ -42,7 +42,7 @@ absl::StatusOr<bool> IsCursorOfStore(const std::string& cursor, const StorageFla
 
 void JudgeMirrorLag(const std::string& name, double seconds, Findings& findings) {
   const std::string what = absl::StrFormat("%s has a lag of %.0f s", name, seconds);
-  if (GUARD("doctor.mirror-lag", seconds <= kMaxMirrorLagSeconds)) {
+  if (seconds <= kMaxMirrorLagSeconds) {
     findings.Ok("mirror", what);
   } else {
     findings.Warn("mirror", what, kMirrorLagAdvice);

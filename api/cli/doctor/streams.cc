@@ -73,8 +73,7 @@ absl::StatusOr<double> BytesOfLastDay(engine::Journal& journal, const engine::St
   const engine::Position after = before ? before->position : engine::Position::kBeforeFirst;
   ASSIGN_OR_RETURN(const double mean, MeanRecordBytes(journal, tail.stream, after, tail.position));
   const double hours = before ? static_cast<double>(now.micros - before->at.micros) / kHour : 24;
-  const double scale =
-      GUARD("doctor.part-of-day", hours >= 24) ? 1 : 24 / std::max(hours, 1.0 / 60);
+  const double scale = hours >= 24 ? 1 : 24 / std::max(hours, 1.0 / 60);
   return scale * mean * static_cast<double>(Raw(tail.position) - Raw(after));
 }
 

@@ -239,7 +239,7 @@ class Applier {
     RETURN_IF_ERROR(rehearsal_.CheckUnchanged(node));
     absl::StatusOr<Reply> created = Create(client_, node, node.Wanted());
     if (!created.ok()) {
-      if (GUARD_AGAINST("cli.apply-race", absl::IsAlreadyExists(created.status()))) {
+      if (absl::IsAlreadyExists(created.status())) {
         RETURN_IF_ERROR(plan_.Match(std::array{&node}));
       }
       return node.live.is_null() ? created.status()

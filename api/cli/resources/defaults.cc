@@ -28,8 +28,7 @@ JsonObject SpecDefaults::Expected(const Node& node) {
     if (JsonValue filled = stored;
         !JsonEquals(stored, spec) && (*schema)->ApplyDefaults(filled).ok() &&
         JsonEquals(filled, spec) &&
-        !GUARD("cli.kept-spec",
-               (*schema)->CheckChange(spec, CanonicalJson(stored)).errors.empty())) {
+        !(*schema)->CheckChange(spec, CanonicalJson(stored)).errors.empty()) {
       spec = stored;
     }
   }

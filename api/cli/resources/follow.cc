@@ -53,7 +53,7 @@ class Follower {
       }
     }
     // The last watch may have been dead.
-    if (GUARD_AGAINST("cli.wait-last-look", goes_on_ && waits && !ids_.empty())) {
+    if (goes_on_ && waits && !ids_.empty()) {
       client_.set_deadline(engine::Deadline::After(kLastLookTime));
       if (absl::Status status = ListAll(); !status.ok() && !absl::IsUnavailable(status)) {
         return status;

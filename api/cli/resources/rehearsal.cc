@@ -265,7 +265,7 @@ std::string Rehearsal::ChangesSince(const Node& node, double generation) {
 }
 
 void Rehearsal::WarnOfDeletions(const Node& node) {
-  if (GUARD_AGAINST("cli.deleting-namesake", node.live.is_null() && !node.namesake.is_null())) {
+  if (node.live.is_null() && !node.namesake.is_null()) {
     // A resource keeps its name while its deletion waits.
     const bool has_delay = CanBeDelayed(*node.kind, client_.kinds());
     WarnOnce(absl::StrFormat(

@@ -92,7 +92,7 @@ std::string ExplainUnmet(ResourceClient& client, const Kind& kind, const Goal& g
   for (const JsonValue& report : ListAt(resource, "status.reports")) {
     const std::string failure = FailureIn(report, resource);
     if (NumberAt(report, "observed_generation") >= NumberAt(resource, "generation") &&
-        GUARD_AGAINST("cli.wait-failure", why.find(failure) == std::string::npos)) {
+        why.find(failure) == std::string::npos) {
       absl::StrAppendFormat(&lines, "\n    %s reports: %s", Printable(TextAt(report, "adapter")),
                             Printable(failure));
     }

@@ -11,7 +11,7 @@ absl::StatusOr<JsonValue> FindWaitingOwner(ResourceClient& client, std::string o
                                            const std::set<std::string>& ignored) {
   while (!owner_id.empty()) {
     ASSIGN_OR_RETURN(Reply owner, client.Get("resources/" + PercentEncode(owner_id)));
-    if (IsWaiting(owner.body) && !GUARD_AGAINST("cli.restored-owner", ignored.contains(owner_id))) {
+    if (IsWaiting(owner.body) && !ignored.contains(owner_id)) {
       return std::move(owner.body);
     }
     owner_id = TextAt(owner.body, "owner_references.id");

@@ -181,8 +181,8 @@ void ChangeFeed::Publish(Sample sample, const absl::StatusOr<engine::ViewPtr>& v
   bool is_news = false;
   {
     engine::MutexLock lock(mutex_);
-    is_news = view.ok() ? HaveSourcesChanged(latest_.sources, sample.sources)
-                        : GUARD_AGAINST("changes.outage", give_up_.HasPassed());
+    is_news =
+        view.ok() ? HaveSourcesChanged(latest_.sources, sample.sources) : give_up_.HasPassed();
     due_ = engine::Deadline::After(is_news ? kPauseAfterChange : kPauseWithoutChange);
     if (view.ok() || is_news) {
       latest_ = std::move(sample);

@@ -160,7 +160,7 @@ absl::Status BudgetWatch::PlanNotices(NoticeRound& round) {
     rules_ = std::make_shared<BudgetRules>(BudgetRulesOf(*policy));
     policy_ = policy;
   }
-  absl::Status status = Look(round, GUARD_AGAINST("notices.no-old-budgets", !has_begun));
+  absl::Status status = Look(round, !has_begun);
   if (status.ok() && !has_begun) {
     status = round.records.Commit({{Stream::kControllerState, id, "{}"}});
   }

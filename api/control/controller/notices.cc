@@ -57,8 +57,7 @@ absl::StatusOr<Writes> NoticesOfRequestRows(const NoticeRound& round,
     if (outcome.empty()) {
       continue;
     }
-    if (GUARD_AGAINST("notices.too-old", row.at < oldest) &&
-        round.records.ConfirmsAge(row.at, kOldestNoticeAge)) {
+    if (row.at < oldest && round.records.ConfirmsAge(row.at, kOldestNoticeAge)) {
       ++too_old;
       continue;
     }

@@ -266,8 +266,7 @@ absl::Status Outbox::Notify(OutboxEntry& entry, engine::Deadline deadline) {
         GUARD_AGAINST("controller.event-goes",
                       wanted_.contains(entry.id) && (pull.attempts >= kAwaitedAttempts ||
                                                      IsOlder(pull.created_at, kAwaitedTime)));
-    if (GUARD_AGAINST("controller.event-waits",
-                      !entry.is_urgent && pull.is_pending() && !has_waited_enough)) {
+    if (!entry.is_urgent && pull.is_pending() && !has_waited_enough) {
       return absl::OkStatus();
     }
     if (pull.is_withdrawn && !entry.is_urgent && !wanted_.contains(entry.id)) {

@@ -66,7 +66,7 @@ struct Evaluation {
   void End(const char* reason, bool is_killed, JsonWriter& json) const {
     json.Key("reason").String(is_killed ? "STATIC" : reason);
     json.Key("metadata").BeginObject().Key("ring").String(RingName());
-    if (GUARD_AGAINST("flags.marks-kill", is_killed)) {
+    if (is_killed) {
       json.Key("killed").Bool(true);
     }
     json.EndObject().EndObject();

@@ -195,7 +195,7 @@ absl::StatusOr<bool> Forwarder::Step(Leadership& leadership) {
                                             : batch.status();
   }
   leadership.last_batch_size = batch->size();
-  if (GUARD("export.error-stays", leadership.is_working)) {
+  if (leadership.is_working) {
     RETURN_IF_ERROR(Record(absl::OkStatus(), state, leadership));
   }
   return !batch->empty() && AuditTotal(*audit) > batch->back().seq;

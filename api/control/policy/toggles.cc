@@ -100,7 +100,7 @@ absl::Status WriteHistory(Store& store, const std::string& name,
                           JsonWriter& json) {
   ASSIGN_OR_RETURN(const engine::ViewPtr audit, store.audit().LastComplete());
   // A page would show a rebuild as damage.
-  if (GUARD_AGAINST("audit.rebuild-history", !audit->Whole().ok())) {
+  if (!audit->Whole().ok()) {
     return audit->Whole();
   }
   std::map<engine::Position, engine::Payload> entries;

@@ -81,7 +81,7 @@ ReleaseCache::Lookup ReleaseCache::Begin(std::string_view org, std::string_view 
     queue_.push_back(&item);
     changed_.SignalAll();
   }
-  const bool may_wait = GUARD("releases.no-second-wait", !entry.failed_slowly);
+  const bool may_wait = !entry.failed_slowly;
   return {&entry, engine::Deadline::After(may_wait ? wait : engine::Duration(), clock_)};
 }
 

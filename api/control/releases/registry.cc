@@ -174,8 +174,7 @@ absl::StatusOr<TransferAnswer> Registry::Ask(const std::string& path, std::size_
   };
   absl::StatusOr<TransferAnswer> answer = ask();
   // ECR answers a dead token with 400 or 403, and challenges only a request that has none.
-  if (answer.ok() && !authorization_.empty() &&
-      GUARD_AGAINST("releases.dead-token", answer->status == 400 || answer->status == 403)) {
+  if (answer.ok() && !authorization_.empty() && (answer->status == 400 || answer->status == 403)) {
     authorization_.clear();
     answer = ask();
   }

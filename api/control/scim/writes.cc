@@ -38,7 +38,7 @@ class ScimWrite {
     if (!status.ok()) {
       refusal_ = AsScimError(StoreFailure(*call_.request, status));
     }
-    if (refusal_ && GUARD_AGAINST("scim.names-committed-part", has_committed_)) {
+    if (refusal_ && has_committed_) {
       return AppendScimDetail(*refusal_, route_.is_of_users
                                              ? "sessions and devices of the user were still revoked"
                                              : "a part of the members was still changed");

@@ -17,8 +17,7 @@ std::vector<ServiceToken> ExpiringServiceTokens(std::vector<ServiceToken> tokens
   std::vector<ServiceToken> expiring;
   for (ServiceToken& token : tokens) {
     const bool is_last = seen.emplace(token.name, token.grant.ToString()).second;
-    if (GUARD("service-token.successor", is_last) &&
-        token.expires_at.micros - now.micros <= kNotice.count()) {
+    if (is_last && token.expires_at.micros - now.micros <= kNotice.count()) {
       expiring.push_back(std::move(token));
     }
   }

@@ -25,7 +25,7 @@ absl::StatusOr<double> MeasureCompactionLag(engine::Journal& journal,
   }
   std::int64_t due = rows.front().at.micros + retention / std::chrono::microseconds(1);
   // A stream's last record stays above the floor, so a record is not due before the next one.
-  if (GUARD_AGAINST("compaction-lag.last-record", rows.back().at.micros > due)) {
+  if (rows.back().at.micros > due) {
     due = rows.back().at.micros;
   }
   return std::max(0.0, static_cast<double>(now.micros - due) / 1e6);
