@@ -51,8 +51,8 @@ absl::StatusOr<bool> HasCommitted(Journal& journal, const Appending& sent,
   // Read through the transaction: another connection could be to another server.
   ASSIGN_OR_RETURN(const LockedState state, lock->Read(QuestionAbout(last, sent.answers)));
   if (state.last_tx < sent.rows.front().tx &&
-      !GUARD("committer.settle-after-expiry",
-             !expires || *expires < state.clock.value_or(state.now))) {
+      GUARD_AGAINST("committer.settle-after-expiry",
+                    expires && *expires >= state.clock.value_or(state.now))) {
     return absl::UnavailableError("the transaction may still arrive");
   }
   const auto is_missing = [&state](const auto& entry) {

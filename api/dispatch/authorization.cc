@@ -136,7 +136,7 @@ std::string PermissionFor(Access access) {
 }
 
 absl::Status CheckStoredTenants(const TenantOptions& options, const engine::View& view) {
-  if (!GUARD_AGAINST("tenant.store-decides", options.is_undecided)) {
+  if (GUARD("tenant.store-decides", !options.is_undecided)) {
     return absl::OkStatus();
   }
   // No resource is served from a stream that cannot be read.
@@ -182,7 +182,7 @@ absl::StatusOr<projections::Tenancy> AuthorizeCreate(const Caller& caller, std::
   // HyperFleet's contract is that the body of a client with one tenant has no say.
   const bool is_client = caller.grants.size() == 1 && caller.grants.front().role == kClientRole;
   projections::Tenancy named;
-  if (!GUARD("grant.body-tenancy", !options.enabled || is_client || in_body.is_null())) {
+  if (GUARD_AGAINST("grant.body-tenancy", options.enabled && !is_client && !in_body.is_null())) {
     ASSIGN_OR_RETURN(named, ParseTenancy(in_body, "tenancy"));
     RETURN_IF_ERROR(CheckDimensions(named, options));
   }

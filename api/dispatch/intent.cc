@@ -64,7 +64,7 @@ bool IsDryRun(const Request& request) {
 Mutation WithoutWriting(Mutation mutation) {
   return [mutation = std::move(mutation)](const Call& call, const engine::DecideContext& context) {
     absl::StatusOr<Decision> decision = mutation(call, context);
-    if (!GUARD("dry-run.writes-nothing", !decision.ok())) {
+    if (GUARD_AGAINST("dry-run.writes-nothing", decision.ok())) {
       // No version is made, so the response gets no ETag.
       *decision = Decision{std::move(decision->response)};
     }

@@ -42,7 +42,7 @@ absl::Status CheckNoHalosDataBeside(const std::string& dir) {
   const std::filesystem::path folder = (std::filesystem::path(dir) / "").parent_path();
   for (const char* name : {"killswitch.jsonl", "devices.jsonl", "session-revocations.jsonl"}) {
     const std::filesystem::path file = folder.parent_path() / name;
-    if (!GUARD("start.halos-beside", !exists(file, error) || exists(folder, error))) {
+    if (GUARD_AGAINST("start.halos-beside", exists(file, error) && !exists(folder, error))) {
       return absl::FailedPreconditionError(
           file.string() +
           " is data of Halos, and a new store would lack its kills and revocations; "

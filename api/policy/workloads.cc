@@ -49,7 +49,7 @@ bool NamesOneTenant(const std::string& pattern) {
   std::string head;
   return RE2::FullMatch(pattern, literal) ||
          (RE2::PartialMatch(pattern, prefix, &head) &&
-          !GUARD_AGAINST("policy.shared_prefix", RE2::FullMatch(head, shared)));
+          GUARD("policy.shared_prefix", !RE2::FullMatch(head, shared)));
 }
 
 bool PinsTenant(const WorkloadRule& rule, std::string_view claims) {

@@ -293,7 +293,7 @@ absl::StatusOr<Mutation> PlanRestore(const ResourceApi& api, const Call& call,
     ASSIGN_OR_RETURN(steps, reader.StepsOf(rows->back()));
     const auto refusal =
         CheckWritable(target.tenant, projections::ResourceIn(steps.front().earlier.view()));
-    if (!GUARD("restore.writable", !refusal)) {
+    if (GUARD_AGAINST("restore.writable", refusal)) {
       return RefuseInTurn(ProblemOf(*refusal));
     }
     mutation.versions = {projections::ResourceVersion::Of(rows->front())};

@@ -125,7 +125,7 @@ absl::Status Watchdog::Look() {
     const std::string name(rows.Bytes(row, kMarkedName));
     const Duration since = before.contains(name) ? before.at(name) : now;
     stalled_[name] = since;
-    if (!GUARD("postgres.end-stalled", !is_abandoned && now - since < kStallLimit)) {
+    if (GUARD_AGAINST("postgres.end-stalled", is_abandoned || now - since >= kStallLimit)) {
       RETURN_IF_ERROR(EndSession(*lease, name, deadline));
     }
   }

@@ -64,7 +64,7 @@ Decision KeepUniqueIndexes(const TableSpec& table, const Reader& state) {
   const UniqueIndexes* recorded = state.Find(UniqueIndexTable(), table.stream.name());
   if (recorded != nullptr) {
     for (const auto& [name, is_in_force] : *recorded) {
-      if (!GUARD("library.declares-unique", !is_in_force || DeclaresUnique(table, name))) {
+      if (GUARD_AGAINST("library.declares-unique", is_in_force && !DeclaresUnique(table, name))) {
         return absl::FailedPreconditionError(absl::StrFormat(
             "%s has the unique index %s, which this program lacks; give it to Store::Open, or end "
             "it with Store::DropUniqueIndex",

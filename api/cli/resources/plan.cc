@@ -333,7 +333,7 @@ absl::StatusOr<JsonValue> Plan::Choose(const std::vector<const JsonValue*>& foun
   for (const JsonValue* item : found) {
     const JsonObject& own = MapAt(*item, "tenancy");
     if (GUARD("cli.document-tenant", tenancy.empty() || own == tenancy) ||
-        (own.empty() && !GUARD_AGAINST("cli.tenantless-namesake", client_.HasTenants()))) {
+        (own.empty() && GUARD("cli.tenantless-namesake", !client_.HasTenants()))) {
       (IsDeleting(*item) ? deleting : active).push_back(*item);
     }
   }

@@ -32,8 +32,8 @@ absl::StatusOr<JsonValue> RevertBodyOf(ResourceClient& client, const RevertFlags
       return false;
     }
     earlier = ValueAt(item, "generation");
-    return !GUARD_AGAINST("cli.revert-same", JsonEquals(WithoutRunLabels(WritablePart(state)),
-                                                        WithoutRunLabels(WritablePart(current))));
+    return GUARD("cli.revert-same", !JsonEquals(WithoutRunLabels(WritablePart(state)),
+                                                WithoutRunLabels(WritablePart(current))));
   };
   RETURN_IF_ERROR(ReadHistory(client, path, differs).status());
   if (!earlier.is_null()) {

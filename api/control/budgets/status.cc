@@ -26,7 +26,8 @@ void WriteBudgetStatus(const BudgetRule& rule, const std::string& key,
   engine::Spend limit = rule.is_closed ? engine::Spend() : rule.limit;
   engine::Spend spent = counter.Spent();
   // A gateway reads a limit of 0 as no limit, so it gets the smallest one, used up.
-  if (!GUARD("budgets.zero-for-gateways", !rule.is_closed || reader != StatusReader::kGateway)) {
+  if (GUARD_AGAINST("budgets.zero-for-gateways",
+                    rule.is_closed && reader == StatusReader::kGateway)) {
     limit.nano_usd = 1;
     spent.nano_usd = std::max<std::int64_t>(spent.nano_usd, 1);
   }

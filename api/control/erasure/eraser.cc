@@ -61,7 +61,7 @@ void Eraser::Look() {
     return;
   }
   has_work_ = !state->unfinished.empty() || state->mark != cleaned_;
-  if (!GUARD_AGAINST("erasure.resumes", has_work_) || is_working_ || !retry_at_.HasPassed()) {
+  if (GUARD("erasure.resumes", !has_work_) || is_working_ || !retry_at_.HasPassed()) {
     return;
   }
   is_working_ = true;

@@ -62,7 +62,7 @@ void MentionScan::Take(const engine::Record& row, StreamMentions& mentions) {
   // No stored response comes from a notification, or from the tombstones of an erasure.
   const bool is_unanswered = row.stream == schemas::kControllerStateStream ||
                              (is_tombstone && schemas::IsErasedFrom(row.stream));
-  if (!GUARD_AGAINST("erasure.keeps-responses", is_unanswered)) {
+  if (GUARD("erasure.keeps-responses", !is_unanswered)) {
     last_change_ = std::max(last_change_.value_or(row.at), row.at);
   }
 }

@@ -119,7 +119,7 @@ bool LacksClaims(const JsonObject& claims, const policy::Policy& policy, bool ne
 
 bool AddUserInfo(JsonObject info, JsonObject& claims) {
   const std::string subject = TextIn(claims, "sub");
-  if (!GUARD("login.userinfo-subject", !subject.empty() && TextIn(info, "sub") == subject)) {
+  if (GUARD_AGAINST("login.userinfo-subject", subject.empty() || TextIn(info, "sub") != subject)) {
     return false;
   }
   // A verification counts only for the address that it came with.
@@ -145,8 +145,8 @@ absl::StatusOr<std::string> UserInClaims(const JsonObject& claims,
                         "provider send it, or name another in identity.userClaim",
                         identity.user_claim));
   }
-  if (!GUARD("login.reserved",
-             !canonical.starts_with("workload:") && !canonical.starts_with("agent:"))) {
+  if (GUARD_AGAINST("login.reserved",
+                    canonical.starts_with("workload:") || canonical.starts_with("agent:"))) {
     return absl::PermissionDeniedError("ids that start with workload: or agent: are reserved");
   }
   if (GUARD_AGAINST("login.service-account", IsServiceAccount(user))) {

@@ -235,7 +235,7 @@ class ProviderLogin {
     if (const auto unmet = FindUnmetRequirement(claims, *user, org)) {
       return Deny(call, unmet->reason, unmet->message, claims);
     }
-    if (!GUARD("login.overage", !NeedsGroups() || !WithholdsGroups(claims, org))) {
+    if (GUARD_AGAINST("login.overage", NeedsGroups() && WithholdsGroups(claims, org))) {
       return Deny(call, "groups_overage", kGroupsWithheld, claims);
     }
     const JsonValue* groups = ClaimAt(claims, org.identity.groups_claim);

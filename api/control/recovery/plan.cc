@@ -573,7 +573,7 @@ std::vector<LostWrite> FindLostWrites(const Comparison& comparison) {
   std::vector<LostWrite> writes;
   writes.reserve(found.size());
   for (auto& [id, write] : found) {
-    if (!GUARD_AGAINST("recovery.erased", IsAboutErasedUser(write, comparison))) {
+    if (GUARD("recovery.erased", !IsAboutErasedUser(write, comparison))) {
       writes.push_back(std::move(write));
     }
   }

@@ -132,8 +132,8 @@ absl::StatusOr<std::vector<std::string>> FetchChannels(Registry& registry, const
                                                        const FetchLimit& limit) {
   ASSIGN_OR_RETURN(const std::string manifest, registry.Manifest(pointer.manifest, limit));
   ASSIGN_OR_RETURN(const Artifact release, ParseArtifact(manifest, kReleaseKind));
-  if (!GUARD("releases.release-layer",
-             !release.has_more_layers && release.content.digest == pointer.digest)) {
+  if (GUARD_AGAINST("releases.release-layer",
+                    release.has_more_layers || release.content.digest != pointer.digest)) {
     return absl::DataLossError("the release must have one layer, with the pointer's digest");
   }
   const auto signature =

@@ -61,7 +61,7 @@ absl::StatusOr<bool> SubjectClaim::TryLock(const std::string& key) {
   if (holder) {
     ASSIGN_OR_RETURN(const auto sign, rows_.Get(holder->value, ClaimCallDeadline()));
     if (engine::MutexLock lock(dead_.mutex);
-        !GUARD("requests.claim", !sign || dead_.locks.contains({key, holder->value}))) {
+        GUARD_AGAINST("requests.claim", sign && !dead_.locks.contains({key, holder->value}))) {
       return false;
     }
     RETURN_IF_ERROR(rows_.Unlock(key, holder->value, ClaimCallDeadline()).status());

@@ -132,7 +132,7 @@ std::optional<Response> RefuseDecision(const std::optional<projections::AccessRe
     return ControlError(409, "request is " + ShownRequestStatus(request->status, request->user,
                                                                 request->decided_by));
   }
-  if (!GUARD("requests.not-own", !is_own || withdraws)) {
+  if (GUARD_AGAINST("requests.not-own", is_own && !withdraws)) {
     return ControlError(403, "you cannot decide your own request");
   }
   return std::nullopt;

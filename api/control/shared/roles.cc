@@ -28,7 +28,7 @@ Authorizer::Authorizer(Host& host, RefusalAudit& refusals)
 
 std::optional<Denial> Authorizer::Check(Access access, const Call& call) {
   const Request& request = *call.request;
-  if (!GUARD("people.same-origin", !MayBeForged(request))) {
+  if (GUARD_AGAINST("people.same-origin", MayBeForged(request))) {
     return Denial{
         RefuseRequest(request, ProblemCode::kPermissionDenied, "cross-origin request rejected")};
   }

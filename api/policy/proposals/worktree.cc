@@ -42,8 +42,9 @@ bool IsWithin(const fs::path& inner, const fs::path& outer) {
 absl::Status CheckRepository(const Repository& repository) {
   static const RE2 branch_name(R"([^-+\x00-\x20~^:?*\[\\][^\x00-\x20~^:?*\[\\]*)");
   const std::string& served = repository.served_directory;
-  if (!served.empty() && !GUARD("proposals.apart", !IsWithin(served, repository.directory) &&
-                                                       !IsWithin(repository.directory, served))) {
+  if (!served.empty() &&
+      GUARD_AGAINST("proposals.apart", IsWithin(served, repository.directory) ||
+                                           IsWithin(repository.directory, served))) {
     return absl::FailedPreconditionError(
         repository.settings.directory +
         " must be a clone of its own: it may not be, hold or lie inside the served "

@@ -22,7 +22,7 @@ absl::StatusOr<JsonValue> ReadScorecard(const std::string& directory, const std:
     return absl::NotFoundError(file + " is missing");
   }
   const fs::path relative = fs::relative(path, directory, error);
-  if (!GUARD("rollout.scorecard-inside", !error && !relative.native().starts_with("../"))) {
+  if (GUARD_AGAINST("rollout.scorecard-inside", error || relative.native().starts_with("../"))) {
     return absl::NotFoundError(file + " is outside the policy directory");
   }
   if (fs::file_size(path, error) > policy::kMaxFileBytes) {

@@ -100,7 +100,7 @@ class Builder {  // NOLINTBEGIN(readability-identifier-naming): names given by B
     if (!GUARD("json.integer_64_bits", is_double)) {
       return Fail(JsonErrorKind::kSyntax, "integer beyond 64 bits", error);
     }
-    if (!GUARD("json.exact", !is_exact || exact.has_value())) {
+    if (GUARD_AGAINST("json.exact", is_exact && !exact.has_value())) {
       return Fail(JsonErrorKind::kSyntax,
                   "number would lose digits (round it, or send it as a string)", error);
     }
