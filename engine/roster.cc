@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "engine/base/guard.h"
 #include "engine/elector.h"
 
 namespace engine::inline libhalo {

@@ -8,7 +8,6 @@
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/policy/fields.h"
-#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "api/cli/client.h"
-#include "engine/base/guard.h"
 #include "engine/base/text.h"
 
 namespace api::cli {

@@ -5,7 +5,6 @@
 #include <string_view>
 
 #include "api/common/json.h"
-#include "engine/base/guard.h"
 
 namespace api {
 

@@ -7,7 +7,6 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/audit_chain.h"
-#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "schemas/streams.h"
 

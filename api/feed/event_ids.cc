@@ -1,7 +1,5 @@
 #include "api/feed/event_ids.h"
 
-#include "engine/base/guard.h"
-
 namespace api {
 namespace {
 

@@ -11,7 +11,6 @@
 #include "api/http/transport_connection.h"
 #include "api/http/transport_core.h"
 #include "engine/base/check.h"
-#include "engine/base/guard.h"
 
 namespace api {
 namespace {

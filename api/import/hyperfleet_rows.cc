@@ -3,7 +3,6 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json_fields.h"
-#include "engine/base/guard.h"
 #include "engine/base/random.h"
 #include "engine/base/sha256.h"
 #include "projections/statuses/document.h"

@@ -8,7 +8,6 @@
 #include "api/common/json.h"
 #include "api/import/hyperfleet_rows.h"
 #include "api/import/hyperfleet_tables.h"
-#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
 namespace api::mirror {

@@ -1,7 +1,5 @@
 #include "api/policy/unenforced.h"
 
-#include "engine/base/guard.h"
-
 namespace api::policy {
 
 std::vector<Issue> UnenforcedSections(const Policy& policy) {

@@ -1,6 +1,5 @@
 #include "api/resources/kind_routes.h"
 
-#include "engine/base/guard.h"
 #include "projections/resources/document.h"
 
 namespace api {

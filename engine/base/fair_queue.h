@@ -13,8 +13,6 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/base/guard.h"
-
 namespace engine::inline libhalo {
 
 // Returns how many places there are beyond `limit`.

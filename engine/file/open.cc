@@ -5,7 +5,6 @@
 
 #include <sys/statvfs.h>
 
-#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"

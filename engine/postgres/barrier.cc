@@ -6,7 +6,6 @@
 
 #include <absl/strings/str_format.h>
 
-#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/schema.h"
 

@@ -5,8 +5,6 @@
 
 #include <absl/strings/str_format.h>
 
-#include "engine/base/guard.h"
-
 namespace engine::postgres::inline libhalo {
 namespace {
 

@@ -1,6 +1,5 @@
 #include "engine/postgres/foreign.h"
 
-#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/exposure.h"
 #include "engine/postgres/long_transaction.h"

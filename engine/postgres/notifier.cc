@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "engine/base/guard.h"
-
 namespace engine::postgres::inline libhalo {
 namespace {
 

@@ -1,6 +1,5 @@
 #include "engine/postgres/vacuum_watch.h"
 
-#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/connection.h"
 

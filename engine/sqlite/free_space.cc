@@ -4,7 +4,6 @@
 #include <map>
 #include <vector>
 
-#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
 namespace engine::sqlite::inline libhalo {

@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "engine/base/checksum.h"
-#include "engine/base/guard.h"
 #include "engine/store/backend.h"
 #include "engine/store/fetch.h"
 #include "engine/store/internals.h"

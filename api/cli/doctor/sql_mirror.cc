@@ -6,7 +6,6 @@
 #include "api/common/text_file.h"
 #include "api/dispatch/cursor.h"
 #include "api/mirror/tables.h"
-#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/postgres/foreign_session.h"

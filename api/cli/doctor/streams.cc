@@ -3,7 +3,6 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/doctor/checks.h"
-#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/runtime/checkpoint_store.h"

@@ -10,7 +10,6 @@
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/common/shortened.h"
-#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/statuses/not_yet.h"
 #include "schemas/text_mask.h"

@@ -2,7 +2,6 @@
 
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
-#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
 namespace api::cli::resources {

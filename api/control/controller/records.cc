@@ -1,7 +1,6 @@
 #include "api/control/controller/records.h"
 
 #include "api/control/kill_room.h"
-#include "engine/base/guard.h"
 #include "projections/documents.h"
 
 namespace api::controller {

@@ -3,7 +3,6 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/stored_json.h"
-#include "engine/base/guard.h"
 #include "projections/documents.h"
 
 namespace api::governance {

@@ -9,7 +9,6 @@
 #include "api/dispatch/store_response.h"
 #include "api/policy/group_order.h"
 #include "api/policy/views.h"
-#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/kill_list.h"
 

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <set>
 
-#include "engine/base/guard.h"
-
 namespace api {
 
 std::vector<ServiceToken> ExpiringServiceTokens(std::vector<ServiceToken> tokens,

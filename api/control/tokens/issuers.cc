@@ -1,6 +1,5 @@
 #include "api/control/tokens/issuers.h"
 
-#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 

@@ -1,6 +1,5 @@
 #include "api/server/maintenance/compaction_lag.h"
 
-#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/stream_name.h"
 
