@@ -18,12 +18,16 @@ subdir('identity')
 subdir('spec_schema')
 subdir('policy')
 
+subdir('replica')
+subdir('access')
 subdir('dispatch')
 
 subdir('resources')
 subdir('feed')
 subdir('openapi')
+subdir('admin')
 subdir('control')
+subdir('console')
 
 subdir('server')
 subdir('import')

@@ -5,11 +5,11 @@ bench_support_lib = static_library('bench_support',
   files('floors/postgres.cc', 'support/fleet.cc', 'support/kills.cc', 'support/loop.cc',
         'support/report.cc', 'support/stores.cc', 'support/wrk.cc'),
   include_directories: root_inc,
-  dependencies: [benchmark_dep, pq_dep, projections_dep, file_dep, engine_postgres_dep,
+  dependencies: [benchmark_dep, pq_dep, projections_dep, engine_sqlite_dep, engine_postgres_dep,
                  postgres_support_dep],
   override_options: quick_to_compile)
 bench_dep = declare_dependency(link_with: bench_support_lib,
-  dependencies: [benchmark_dep, projections_dep, file_dep, engine_postgres_dep,
+  dependencies: [benchmark_dep, projections_dep, engine_sqlite_dep, engine_postgres_dep,
                  postgres_support_dep])
 
 benchmarks = []
@@ -87,7 +87,8 @@ benchmarks += executable('console_bench',
 
 benchmarks += executable('retention_bench',
   files('retention/main.cc', 'retention/year.cc', 'support/plot.cc'),
-  dependencies: [file_dep, server_dep, server_support_dep], override_options: quick_to_compile)
+  dependencies: [engine_sqlite_dep, server_dep, server_support_dep],
+  override_options: quick_to_compile)
 
 fleet_bench = executable('fleet_bench',
   files('devices/site.cc', 'fleet/common.cc', 'fleet/days.cc', 'fleet/main.cc', 'fleet/parts.cc',

@@ -13,53 +13,35 @@ engine_part = {
 
 subdir('base')
 
-engine_lib = static_library('engine',
-  files('answer_table.cc', 'append_check.cc', 'audit_chain.cc', 'audit_cover.cc', 'audit_text.cc',
-        'batch.cc', 'clock_skew.cc', 'coalescer.cc', 'commit_times.cc', 'committer.cc',
-        'command_queue.cc', 'budget_check.cc', 'budgets.cc', 'compaction_check.cc',
-        'compactor.cc', 'documents.cc', 'elector.cc', 'fence.cc', 'fenced.cc',
-        'file_head.cc', 'floor_proof.cc', 'follower.cc', 'follower_loading.cc', 'footprint.cc',
-        'heartbeat.cc', 'history.cc', 'history_verifier.cc', 'journal.cc', 'key_value.cc',
-        'lease.cc', 'local_presence.cc', 'news_page.cc', 'proof.cc', 'rebuilder.cc',
-        'snapshot_writer.cc',
-        'snapshot.cc', 'snapshot_format.cc', 'view.cc', 'load.cc', 'commit_resolution.cc',
-        'follower_lost.cc', 'roster.cc', 'lineage.cc', 'lineage_writer.cc',
-        'followed_stream.cc', 'stream_loader.cc',
-         'row_damage.cc', 'uncommitted_view.cc', 'rounds.cc',
-        'timed_holder.cc', 'term.cc', 'http_status.cc'),
-  kwargs: engine_part,
-  dependencies: [pch_dep, base_dep])
+# These folders share one unit, which compiles faster.
+engine_sources = []
+foreach folder : ['backend', 'audit', 'leader', 'state', 'heartbeat', 'read', 'write', 'startup',
+                  'compaction', 'runtime']
+  subdir(folder)
+endforeach
+engine_lib = static_library('engine', engine_sources,
+  kwargs: engine_part, dependencies: [pch_dep, base_dep])
 engine_dep = declare_dependency(link_with: engine_lib, dependencies: [base_dep])
 
 subdir('memory')
 subdir('sqlite')
-subdir('file')
 subdir('postgres')
-subdir('runtime')
+subdir('tables')
 subdir('store')
 subdir('examples')
 
 # halo-engine is the library for other programs. docs/library/embedding.md lists the same headers.
 public_headers = [
-  'store.h', 'record.h', 'audit.h', 'freshness.h', 'term.h', 'postgres/options.h',
-  'table.h', 'health.h', 'outcome.h', 'base/log_sink.h', 'checkpoint.h', 'reader.h',
-  'read_models.h', 'subscription.h', 'flat.h', 'past.h',
-  'asio.h', 'beast.h', 'http_status.h',
-  'answer_table.h', 'append_check.h', 'audit_chain.h', 'audit_cover.h', 'audit_debts.h',
-  'base/checksum.h', 'base/clock.h', 'base/deadline.h', 'base/disk.h', 'base/guard.h',
-  'base/mutex.h', 'base/payload.h', 'base/random.h', 'base/status_macros.h', 'base/thread.h',
-  'batch.h', 'budgets.h', 'clock_skew.h', 'coalescer.h', 'command.h', 'committer.h', 'compactor.h',
-  'documents.h', 'elector.h', 'engine.h', 'fence.h', 'fenced.h', 'file/file.h', 'file/backend.h',
-  'floor_proof.h',
-  'follower.h', 'footprint.h', 'history.h', 'history_verifier.h', 'journal.h', 'key_value.h',
-  'lease.h', 'memory/memory.h', 'news_page.h', 'postgres/migrate.h', 'postgres/migration_file.h',
-  'postgres/postgres.h', 'postgres/query_times.h', 'postgres/stats.h',
-  'presence.h', 'projection.h', 'proof.h',
-  'rebuilder.h', 'snapshot.h', 'snapshot_format.h', 'snapshot_header.h', 'view.h', 'wake_up.h',
+  'asio.h', 'audit.h', 'beast.h', 'checkpoint.h', 'flat.h', 'freshness.h', 'health.h',
+  'http_status.h', 'outcome.h', 'past.h', 'read_models.h', 'reader.h', 'record.h', 'store.h',
+  'subscription.h', 'table.h', 'term.h',
+  'base/clock.h', 'base/deadline.h', 'base/log_sink.h', 'base/mutex.h', 'base/payload.h',
+  'base/random.h', 'base/status_macros.h',
+  'file/file.h', 'postgres/migrate.h', 'postgres/options.h',
 ]
 engine_objects = []
-foreach part : [base_lib, engine_lib, memory_lib, engine_sqlite_lib, file_lib, migrations_lib,
-                engine_postgres_lib, runtime_lib, store_lib]
+foreach part : [base_lib, engine_lib, memory_lib, engine_sqlite_lib, migrations_lib,
+                engine_postgres_lib, store_lib]
   engine_objects += part.extract_all_objects(recursive: false)
 endforeach
 engine_needs = absl_dep + [sqlite_dep, pqxx_dep, pq_dep, ssl_dep, crypto_dep, xxhash_dep]

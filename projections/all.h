@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "engine/projection.h"
+#include "engine/state/projection.h"
 
 namespace projections {
 

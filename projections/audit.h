@@ -13,10 +13,10 @@
 
 #include <absl/status/status.h>
 
-#include "engine/audit_chain.h"
+#include "engine/audit/audit_chain.h"
 #include "engine/base/persistent_tree.h"
-#include "engine/projection.h"
-#include "engine/view.h"
+#include "engine/state/projection.h"
+#include "engine/state/view.h"
 #include "projections/audit_cut.h"
 #include "projections/audit_index.h"
 #include "schemas/streams.h"

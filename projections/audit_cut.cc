@@ -2,7 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "engine/audit_text.h"
+#include "engine/audit/audit_text.h"
 #include "engine/base/guard.h"
 
 namespace projections {

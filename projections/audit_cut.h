@@ -12,7 +12,7 @@
 
 #include <absl/status/status.h>
 
-#include "engine/audit_chain.h"
+#include "engine/audit/audit_chain.h"
 
 namespace projections {
 

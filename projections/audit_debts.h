@@ -1,11 +1,12 @@
-// The stream `audit-debts` holds the audit entries that are still owed (engine/audit_debts.h).
+// The stream `audit-debts` holds the audit entries that are still owed
+// (engine/write/audit_debts.h).
 
 #pragma once
 
 #include <memory>
 
-#include "engine/audit_debts.h"
-#include "engine/projection.h"
+#include "engine/state/projection.h"
+#include "engine/write/audit_debts.h"
 
 namespace projections {
 

@@ -26,7 +26,7 @@
 
 #include <absl/status/status.h>
 
-#include "engine/audit_chain.h"
+#include "engine/audit/audit_chain.h"
 #include "engine/base/mutex.h"
 
 namespace projections {

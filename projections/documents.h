@@ -11,9 +11,9 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
-#include "engine/command.h"
-#include "engine/documents.h"
-#include "engine/fenced.h"
+#include "engine/write/command.h"
+#include "engine/write/documents.h"
+#include "engine/write/fenced.h"
 #include "projections/keyed/image.h"
 #include "schemas/document_generated.h"
 #include "schemas/streams.h"

@@ -1,7 +1,7 @@
 #include "projections/expiry.h"
 
 #include "engine/base/guard.h"
-#include "projections/fleet/enrollments.h"
+#include "projections/devices/enrollments.h"
 #include "projections/people/credentials.h"
 #include "projections/people/effects.h"
 

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "engine/command.h"
+#include "engine/write/command.h"
 
 namespace projections {
 

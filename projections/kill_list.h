@@ -14,9 +14,9 @@
 #include <absl/status/status.h>
 
 #include "engine/base/persistent_tree.h"
-#include "engine/command.h"
-#include "engine/projection.h"
-#include "engine/view.h"
+#include "engine/state/projection.h"
+#include "engine/state/view.h"
+#include "engine/write/command.h"
 #include "schemas/streams.h"
 
 namespace projections {

@@ -1,8 +1,8 @@
-// The server stores the lineage (engine/lineage.h) as records of schemas/lineage.fbs.
+// The server stores the lineage (engine/state/lineage.h) as records of schemas/lineage.fbs.
 
 #pragma once
 
-#include "engine/lineage.h"
+#include "engine/state/lineage.h"
 #include "schemas/streams.h"
 
 namespace projections {

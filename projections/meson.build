@@ -7,8 +7,8 @@ statuses_sources = files(
   'statuses/stream.cc')
 list_sources = files('resources/candidates.cc', 'resources/lists.cc', 'resources/marks.cc')
 control_plane_sources = files('all.cc', 'audit_debts.cc', 'expiry.cc', 'lineage.cc',
-  'fleet/devices.cc', 'fleet/enrollments.cc', 'fleet/host_renewals.cc',
-  'fleet/reports.cc', 'fleet/sightings.cc', 'people/credentials.cc', 'people/effects.cc',
+  'devices/devices.cc', 'devices/enrollments.cc', 'devices/host_renewals.cc',
+  'devices/reports.cc', 'devices/sightings.cc', 'people/credentials.cc', 'people/effects.cc',
   'people/requests.cc', 'people/sessions.cc', 'recovery.cc', 'removals.cc', 'scim/directory.cc',
   'resources/generations.cc', 'scim/drafts.cc')
 

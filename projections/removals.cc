@@ -4,9 +4,9 @@
 #include <string>
 
 #include "engine/base/guard.h"
-#include "projections/fleet/devices.h"
-#include "projections/fleet/reports.h"
-#include "projections/fleet/sightings.h"
+#include "projections/devices/devices.h"
+#include "projections/devices/reports.h"
+#include "projections/devices/sightings.h"
 #include "projections/people/effects.h"
 #include "projections/people/requests.h"
 

@@ -7,8 +7,8 @@
 
 #include <absl/status/statusor.h>
 
-#include "engine/journal.h"
-#include "engine/view.h"
+#include "engine/backend/journal.h"
+#include "engine/state/view.h"
 
 namespace projections {
 

@@ -5,8 +5,8 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/backend/stream_name.h"
 #include "engine/base/status_macros.h"
-#include "engine/stream_name.h"
 
 namespace projections {
 namespace {

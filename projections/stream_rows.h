@@ -9,7 +9,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "engine/journal.h"
+#include "engine/backend/journal.h"
 
 namespace projections {
 

@@ -6,10 +6,10 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/backend/journal.h"
 #include "engine/base/check.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/journal.h"
 #include "schemas/audit_debt_generated.h"
 #include "schemas/credential_generated.h"
 #include "schemas/directory_generated.h"

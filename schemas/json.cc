@@ -7,7 +7,7 @@
 #include <absl/strings/str_format.h>
 #include <flatbuffers/reflection.h>
 
-#include "engine/audit_chain.h"
+#include "engine/audit/audit_chain.h"
 #include "engine/base/bytes.h"
 #include "engine/base/check.h"
 #include "engine/base/clock.h"

@@ -16,7 +16,7 @@
 #include <absl/status/statusor.h>
 #include <flatbuffers/flatbuffers.h>
 
-#include "engine/journal.h"
+#include "engine/backend/journal.h"
 #include "schemas/envelope_generated.h"
 #include "schemas/mask.h"
 

@@ -12,7 +12,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "engine/journal.h"
+#include "engine/backend/journal.h"
 #include "schemas/codec.h"
 
 namespace schemas {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "engine/journal.h"
+#include "engine/backend/journal.h"
 
 namespace schemas {
 

@@ -9,9 +9,9 @@ version_source = vcs_tag(input: version_commit, output: 'version.cc',
 version_lib = static_library('version', version_source, include_directories: root_inc)
 
 common_lib = static_library('common',
-  files('durable_file.cc', 'gcm.cc', 'json_fields.cc', 'json_path.cc', 'quoting.cc',
-        'terminal_text.cc', 'text_file.cc', 'typed_groups.cc', 'typed_token.cc'),
-  files('amounts.cc', 'runner_lease.cc', 'text_reader.cc', 'yaml.cc', 'yaml_scanner.cc'),
+  files('amounts.cc', 'durable_file.cc', 'flag.cc', 'gcm.cc', 'json_fields.cc', 'json_path.cc',
+        'quoting.cc', 'runner_lease.cc', 'terminal_text.cc', 'text_file.cc', 'text_reader.cc',
+        'typed_groups.cc', 'typed_token.cc', 'workers.cc', 'yaml.cc', 'yaml_scanner.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc,
   dependencies: [pch_dep, base_dep, crypto_dep, icu_dep, json_dep, re2_dep])

@@ -5,17 +5,17 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/access/authorization.h"
 #include "api/common/json_fields.h"
 #include "api/common/runner_lease.h"
-#include "api/dispatch/authorization.h"
 #include "api/identity/tenant_headers.h"
+#include "engine/backend/timed_holder.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/base/text.h"
-#include "engine/timed_holder.h"
 
 namespace api {
 namespace {

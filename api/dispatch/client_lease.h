@@ -12,7 +12,7 @@
 #include <chrono>
 
 #include "api/dispatch/route.h"
-#include "engine/fence.h"
+#include "engine/backend/fence.h"
 
 namespace api {
 

@@ -5,10 +5,10 @@
 #include <functional>
 #include <optional>
 
-#include "api/dispatch/caller.h"
+#include "api/access/caller.h"
 #include "api/http/response.h"
-#include "engine/committer.h"
-#include "engine/fenced.h"
+#include "engine/write/committer.h"
+#include "engine/write/fenced.h"
 
 namespace api {
 

@@ -9,10 +9,10 @@
 #include <memory>
 #include <vector>
 
-#include "api/dispatch/admission.h"
+#include "api/access/admission.h"
+#include "api/common/workers.h"
 #include "api/dispatch/parking.h"
 #include "api/dispatch/route.h"
-#include "api/dispatch/workers.h"
 #include "api/http/router.h"
 
 namespace api {

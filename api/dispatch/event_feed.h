@@ -8,7 +8,7 @@
 #include <map>
 #include <set>
 
-#include "api/dispatch/admission.h"
+#include "api/access/admission.h"
 
 namespace api {
 

@@ -12,9 +12,9 @@
 #include <memory>
 #include <vector>
 
+#include "api/common/flag.h"
+#include "api/common/samples.h"
 #include "api/dispatch/dispatcher.h"
-#include "api/dispatch/flag.h"
-#include "api/dispatch/samples.h"
 #include "projections/registry.h"
 #include "projections/resources/tenant_bytes.h"
 

@@ -15,10 +15,10 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/dispatch/caller.h"
+#include "api/access/caller.h"
 #include "api/http/request.h"
 #include "api/http/response.h"
-#include "engine/command.h"
+#include "engine/write/command.h"
 
 namespace api {
 

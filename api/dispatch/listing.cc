@@ -6,7 +6,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/dispatch/flag.h"
+#include "api/common/flag.h"
 #include "api/identity/base64.h"
 #include "api/identity/user_id.h"
 #include "engine/base/text.h"

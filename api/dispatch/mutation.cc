@@ -5,7 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/dispatch/admission.h"
+#include "api/access/admission.h"
 #include "api/dispatch/client_lease.h"
 #include "api/dispatch/idempotency.h"
 #include "api/dispatch/intent.h"

@@ -9,7 +9,7 @@
 
 #include "api/dispatch/store_response.h"
 #include "api/identity/options.h"
-#include "engine/command.h"
+#include "engine/write/command.h"
 
 namespace api {
 

@@ -7,11 +7,11 @@
 
 #include <absl/functional/function_ref.h>
 
-#include "api/dispatch/admission.h"
+#include "api/access/admission.h"
 #include "api/dispatch/places.h"
-#include "api/dispatch/store.h"
 #include "api/http/memory_budget.h"
 #include "api/http/router.h"
+#include "api/replica/store.h"
 
 namespace api {
 

@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "api/dispatch/caller.h"
-#include "api/dispatch/samples.h"
+#include "api/access/caller.h"
+#include "api/common/samples.h"
 #include "engine/base/mutex.h"
 
 namespace api {

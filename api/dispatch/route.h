@@ -12,12 +12,12 @@
 #include <utility>
 #include <variant>
 
-#include "api/dispatch/access.h"
+#include "api/access/access.h"
+#include "api/access/proven_view.h"
+#include "api/common/workers.h"
 #include "api/dispatch/mutation.h"
 #include "api/dispatch/parameters.h"
-#include "api/dispatch/proven_view.h"
-#include "api/dispatch/workers.h"
-#include "engine/view.h"
+#include "engine/state/view.h"
 
 namespace api {
 
@@ -49,7 +49,8 @@ struct Read {
   bool accepts_partial_audit = false;
 };
 
-// A read that clients act on. Its catch-up must be proven (engine/proof.h); otherwise it gets 503.
+// A read that clients act on. Its catch-up must be proven (engine/heartbeat/proof.h); otherwise it
+// gets 503.
 struct ProvenRead {
   std::function<ReadAnswer(const Call&, const ProvenView&)> show;
   // The view has a stamp for the kill list (Coalescer::JoinStamped).
@@ -89,7 +90,7 @@ struct Blocking {
   std::function<std::optional<Response>(const Call&)> check = {};
   // If this returns true, the request waits without a thread until `resume` is called.
   std::function<bool(const Call&, std::function<void()> resume)> park = {};
-  // The answer is 503 while the replica refuses its store (api/dispatch/store_identity.h).
+  // The answer is 503 while the replica refuses its store (api/replica/store_identity.h).
   bool needs_own_store = true;
 };
 

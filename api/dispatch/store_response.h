@@ -4,9 +4,9 @@
 
 #include <optional>
 
-#include "api/dispatch/caller.h"
-#include "api/dispatch/store.h"
+#include "api/access/caller.h"
 #include "api/http/problem.h"
+#include "api/replica/store.h"
 
 namespace api {
 

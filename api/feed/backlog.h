@@ -10,9 +10,9 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/dispatch/recent.h"
-#include "engine/journal.h"
-#include "engine/runtime/page_cache.h"
+#include "api/replica/recent.h"
+#include "engine/backend/journal.h"
+#include "engine/read/page_cache.h"
 
 namespace api {
 

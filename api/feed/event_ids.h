@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "api/dispatch/cursor.h"
+#include "api/replica/cursor.h"
 
 namespace api {
 

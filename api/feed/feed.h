@@ -8,14 +8,14 @@
 #include <memory>
 #include <utility>
 
+#include "api/common/workers.h"
 #include "api/dispatch/kind_catalog.h"
 #include "api/dispatch/places.h"
-#include "api/dispatch/store.h"
-#include "api/dispatch/workers.h"
 #include "api/feed/backlog.h"
 #include "api/feed/event_ids.h"
 #include "api/feed/renewal_events.h"
 #include "api/http/memory_budget.h"
+#include "api/replica/store.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
 

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "api/dispatch/admission.h"
+#include "api/access/admission.h"
 #include "api/dispatch/kind_catalog.h"
 #include "api/dispatch/route.h"
 #include "api/feed/feed.h"

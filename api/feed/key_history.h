@@ -18,8 +18,8 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/dispatch/store.h"
 #include "api/feed/backlog.h"
+#include "api/replica/store.h"
 #include "projections/resources/entry.h"
 #include "projections/statuses/entry.h"
 

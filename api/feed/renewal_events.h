@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "api/dispatch/cursor.h"
-#include "api/dispatch/store.h"
 #include "api/feed/backlog.h"
+#include "api/replica/cursor.h"
+#include "api/replica/store.h"
 #include "engine/base/mutex.h"
 #include "projections/registry.h"
 

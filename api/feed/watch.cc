@@ -10,14 +10,14 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/dispatch/cursor.h"
+#include "api/access/visibility.h"
 #include "api/dispatch/parameters.h"
-#include "api/dispatch/visibility.h"
 #include "api/feed/handlers.h"
 #include "api/feed/renewal_events.h"
 #include "api/feed/watch_event.h"
 #include "api/feed/watch_stream.h"
 #include "api/http/problem.h"
+#include "api/replica/cursor.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"

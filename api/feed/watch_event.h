@@ -6,8 +6,8 @@
 
 #include <string>
 
-#include "engine/journal.h"
-#include "engine/view.h"
+#include "engine/backend/journal.h"
+#include "engine/state/view.h"
 #include "projections/registry.h"
 
 namespace api {

@@ -14,7 +14,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/dispatch/workers.h"
+#include "api/common/workers.h"
 #include "api/feed/backlog.h"
 #include "api/feed/feed.h"
 #include "api/feed/key_history.h"

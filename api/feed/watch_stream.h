@@ -19,12 +19,12 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/dispatch/cursor.h"
-#include "api/dispatch/recent.h"
 #include "api/feed/backlog.h"
 #include "api/feed/feed.h"
 #include "api/feed/watch_filter.h"
 #include "api/http/response.h"
+#include "api/replica/cursor.h"
+#include "api/replica/recent.h"
 #include "engine/base/mutex.h"
 
 namespace api {

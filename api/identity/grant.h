@@ -1,5 +1,5 @@
 // A grant is a role, perhaps confined to a tenant and to kinds (docs/fleet/teams.md).
-// api/dispatch/authorization.h says what it allows. Thread-safe; never blocks.
+// api/access/authorization.h says what it allows. Thread-safe; never blocks.
 
 #pragma once
 

@@ -1,10 +1,10 @@
 #include "api/import/checker.h"
 
+#include "engine/backend/row_damage.h"
 #include "engine/base/checksum.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/row_damage.h"
 #include "schemas/streams.h"
 
 namespace api::importing {

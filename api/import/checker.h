@@ -4,10 +4,10 @@
 
 #include <map>
 
-#include "engine/audit_chain.h"
-#include "engine/floor_proof.h"
-#include "engine/load.h"
-#include "engine/projection.h"
+#include "engine/audit/audit_chain.h"
+#include "engine/backend/floor_proof.h"
+#include "engine/backend/load.h"
+#include "engine/state/projection.h"
 #include "projections/audit_cut.h"
 
 namespace api::importing {

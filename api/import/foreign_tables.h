@@ -3,7 +3,7 @@
 #pragma once
 
 #include "api/import/import.h"
-#include "engine/sql.h"
+#include "engine/backend/sql.h"
 
 namespace api::importing {
 

@@ -11,7 +11,7 @@
 #include "api/import/halos_files.h"
 #include "api/import/lines.h"
 #include "api/policy/evidence/verdicts_file.h"
-#include "engine/audit_text.h"
+#include "engine/audit/audit_text.h"
 #include "engine/base/disk.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"

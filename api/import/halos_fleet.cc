@@ -3,9 +3,9 @@
 #include "api/identity/user_id.h"
 #include "api/import/halos_files.h"
 #include "engine/base/guard.h"
-#include "projections/fleet/devices.h"
-#include "projections/fleet/reports.h"
-#include "projections/fleet/sightings.h"
+#include "projections/devices/devices.h"
+#include "projections/devices/reports.h"
+#include "projections/devices/sightings.h"
 
 namespace api::importing {
 namespace {

@@ -8,7 +8,7 @@
 #include "api/control/scim/group_name.h"
 #include "api/identity/user_id.h"
 #include "api/import/halos_files.h"
-#include "engine/budgets.h"
+#include "engine/backend/budgets.h"
 #include "projections/scim/drafts.h"
 
 namespace api::importing {

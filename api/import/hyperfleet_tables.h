@@ -7,7 +7,7 @@
 #include <functional>
 #include <map>
 
-#include "engine/sql.h"
+#include "engine/backend/sql.h"
 
 namespace api::importing {
 

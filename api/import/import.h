@@ -5,7 +5,7 @@
 
 #include <functional>
 
-#include "engine/load.h"
+#include "engine/backend/load.h"
 
 namespace api::importing {
 

@@ -4,9 +4,9 @@
 
 #include <map>
 
-#include "engine/command.h"
-#include "engine/documents.h"
-#include "engine/load.h"
+#include "engine/backend/load.h"
+#include "engine/write/command.h"
+#include "engine/write/documents.h"
 
 namespace api::importing {
 

@@ -4,7 +4,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/all.h"
-#include "projections/fleet/reports.h"
+#include "projections/devices/reports.h"
 #include "projections/statuses/image.h"
 
 namespace api::importing {

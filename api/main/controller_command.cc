@@ -2,16 +2,16 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/local_policy.h"
-#include "api/cli/report.h"
+#include "api/cli/control/local_policy.h"
+#include "api/cli/core/report.h"
 #include "api/control/controller/leader.h"
 #include "api/control/controller/options.h"
 #include "api/main/signals.h"
 #include "api/policy/proposals/forge_check.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
-#include "engine/file/backend.h"
-#include "engine/file/catalogue.h"
+#include "engine/sqlite/backend.h"
+#include "engine/sqlite/catalogue.h"
 #include "projections/all.h"
 #include "schemas/server_store.h"
 #include "schemas/streams.h"

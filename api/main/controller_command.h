@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "api/cli/command.h"
+#include "api/cli/core/command.h"
 
 namespace api::cli {
 

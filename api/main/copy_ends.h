@@ -4,8 +4,8 @@
 
 #include "api/import/import.h"
 #include "api/main/settings.h"
+#include "engine/backend/sql.h"
 #include "engine/postgres/postgres.h"
-#include "engine/sql.h"
 
 namespace api {
 

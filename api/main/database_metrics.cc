@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "api/common/version.h"
-#include "engine/postgres/vacuum_watch.h"
+#include "engine/postgres/client/vacuum_watch.h"
 
 namespace api {
 namespace {

@@ -9,7 +9,7 @@
 #include "api/main/values.h"
 #include "api/shadow/postgres_store.h"
 #include "engine/base/status_macros.h"
-#include "engine/postgres/dump.h"
+#include "engine/postgres/admin/dump.h"
 #include "engine/sqlite/load.h"
 #include "schemas/streams.h"
 

@@ -8,14 +8,14 @@
 #include <CLI/CLI.hpp>
 
 #include "api/cli/adapter/commands.h"
-#include "api/cli/completion.h"
+#include "api/cli/core/completion.h"
+#include "api/cli/core/nouns.h"
+#include "api/cli/core/style.h"
+#include "api/cli/core/terminal.h"
+#include "api/cli/core/usage.h"
+#include "api/cli/core/yaml_output.h"
 #include "api/cli/kinds/commands.h"
-#include "api/cli/nouns.h"
 #include "api/cli/resources/commands.h"
-#include "api/cli/style.h"
-#include "api/cli/terminal.h"
-#include "api/cli/usage.h"
-#include "api/cli/yaml_output.h"
 #include "api/common/quoting.h"
 #include "api/common/text_file.h"
 #include "api/http_client/authorities.h"
@@ -24,7 +24,7 @@
 #include "engine/base/cures.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
-#include "engine/postgres/authorities.h"
+#include "engine/postgres/client/authorities.h"
 
 namespace {
 

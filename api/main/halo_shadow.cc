@@ -21,10 +21,10 @@
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/postgres/authorities.h"
+#include "engine/postgres/admin/sql_pool.h"
+#include "engine/postgres/client/authorities.h"
 #include "engine/postgres/migrate.h"
 #include "engine/postgres/postgres.h"
-#include "engine/postgres/sql_pool.h"
 
 namespace api::shadow {
 namespace {

@@ -9,7 +9,7 @@
 #include "api/main/values.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/postgres/loader.h"
+#include "engine/postgres/admin/loader.h"
 #include "engine/postgres/migrate.h"
 #include "engine/sqlite/load.h"
 #include "schemas/streams.h"

@@ -1,5 +1,5 @@
 # The programs, and how they are configured.
-main_needs = [engine_postgres_dep, file_dep, import_dep, mirror_dep, server_dep]
+main_needs = [engine_postgres_dep, engine_sqlite_dep, import_dep, mirror_dep, server_dep]
 main_lib = static_library('main_config',
   files('config_file.cc', 'database_metrics.cc', 'database_url.cc',
         'entities.cc', 'flag_rules.cc',

@@ -3,7 +3,7 @@
 #include "api/import/import.h"
 #include "api/main/database_url.h"
 #include "engine/base/status_macros.h"
-#include "engine/postgres/foreign_session.h"
+#include "engine/postgres/admin/foreign_session.h"
 
 namespace api {
 

@@ -11,7 +11,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
-#include "engine/file/backend.h"
+#include "engine/sqlite/backend.h"
 #include "engine/sqlite/load.h"
 #include "schemas/streams.h"
 

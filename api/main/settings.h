@@ -16,7 +16,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/dispatch/flag.h"
+#include "api/common/flag.h"
 #include "api/identity/options.h"
 #include "api/main/refusals.h"
 #include "projections/registry.h"

@@ -11,8 +11,8 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
-#include "engine/postgres/foreign.h"
-#include "engine/postgres/loader.h"
+#include "engine/postgres/admin/foreign.h"
+#include "engine/postgres/admin/loader.h"
 #include "schemas/streams.h"
 
 namespace api {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "api/main/settings.h"
-#include "engine/engine.h"
+#include "engine/backend/engine.h"
 #include "engine/postgres/postgres.h"
 
 namespace api {

@@ -6,8 +6,8 @@
 
 #pragma once
 
-#include "api/dispatch/leader_job.h"
 #include "api/mirror/tables.h"
+#include "api/replica/leader_job.h"
 
 namespace api::mirror {
 

@@ -6,8 +6,8 @@
 #include <atomic>
 
 #include "api/dispatch/host.h"
-#include "api/dispatch/leader_job.h"
-#include "engine/sql_session.h"
+#include "api/replica/leader_job.h"
+#include "engine/backend/sql_session.h"
 
 namespace api::mirror {
 

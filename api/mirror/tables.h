@@ -8,9 +8,9 @@
 #include <optional>
 #include <set>
 
+#include "engine/backend/journal.h"
+#include "engine/backend/sql_session.h"
 #include "engine/base/deadline.h"
-#include "engine/journal.h"
-#include "engine/sql_session.h"
 
 namespace api::mirror {
 

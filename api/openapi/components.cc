@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "api/access/authorization.h"
 #include "api/dispatch/adapter_headers.h"
-#include "api/dispatch/authorization.h"
 #include "api/dispatch/client_lease.h"
 #include "api/dispatch/idempotency.h"
 #include "api/dispatch/intent.h"

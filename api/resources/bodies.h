@@ -10,8 +10,8 @@
 #include <string_view>
 #include <variant>
 
-#include "api/dispatch/past.h"
 #include "api/http/problem.h"
+#include "api/replica/past.h"
 #include "api/spec_schema/spec_schemas.h"
 #include "projections/registry.h"
 #include "projections/resources/names.h"

@@ -9,7 +9,7 @@
 #include <absl/status/statusor.h>
 
 #include "api/common/json.h"
-#include "engine/journal.h"
+#include "engine/backend/journal.h"
 #include "projections/registry.h"
 #include "schemas/resource_generated.h"
 

@@ -6,7 +6,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/dispatch/store.h"
+#include "api/replica/store.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/audit.h"

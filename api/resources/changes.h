@@ -12,9 +12,9 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/dispatch/past.h"
-#include "engine/journal.h"
-#include "engine/view.h"
+#include "api/replica/past.h"
+#include "engine/backend/journal.h"
+#include "engine/state/view.h"
 
 namespace api {
 

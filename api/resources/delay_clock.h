@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "api/dispatch/store.h"
+#include "api/replica/store.h"
 #include "projections/resources/rules.h"
 
 namespace api {

@@ -9,7 +9,7 @@
 
 #include "api/resources/routes.h"
 #include "api/resources/service_record.h"
-#include "engine/runtime/ticker.h"
+#include "engine/base/ticker.h"
 
 namespace api {
 

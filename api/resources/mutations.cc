@@ -3,8 +3,8 @@
 #include <string>
 #include <utility>
 
-#include "api/dispatch/admission.h"
-#include "api/dispatch/authorization.h"
+#include "api/access/admission.h"
+#include "api/access/authorization.h"
 #include "api/dispatch/intent.h"
 #include "api/http/id_random.h"
 #include "api/http/trace.h"

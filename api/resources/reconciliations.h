@@ -11,10 +11,10 @@
 
 #include <absl/base/thread_annotations.h>
 
-#include "api/dispatch/samples.h"
+#include "api/common/samples.h"
 #include "engine/base/clock.h"
 #include "engine/base/mutex.h"
-#include "engine/view.h"
+#include "engine/state/view.h"
 #include "projections/resources/rules.h"
 
 namespace api {

@@ -16,8 +16,8 @@
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
+#include "engine/backend/journal.h"
 #include "engine/base/mutex.h"
-#include "engine/journal.h"
 
 namespace api {
 

@@ -7,8 +7,8 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/dispatch/caller.h"
-#include "api/dispatch/catch_up.h"
+#include "api/access/caller.h"
+#include "api/replica/catch_up.h"
 #include "api/resources/problems.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"

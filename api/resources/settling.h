@@ -15,9 +15,9 @@
 #include <string>
 
 #include "api/dispatch/kind_catalog.h"
-#include "api/dispatch/store.h"
+#include "api/replica/store.h"
 #include "api/resources/reconciliations.h"
-#include "engine/runtime/ticker.h"
+#include "engine/base/ticker.h"
 
 namespace api {
 

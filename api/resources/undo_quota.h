@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "api/dispatch/caller.h"
+#include "api/access/caller.h"
 #include "engine/base/guard.h"
 #include "engine/base/mutex.h"
 

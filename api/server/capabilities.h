@@ -4,10 +4,11 @@
 
 #include <tuple>
 
+#include "api/admin/store/capability.h"
 #include "api/control/audit/capability.h"
+#include "api/control/audit/export/capability.h"
 #include "api/control/controller/capability.h"
-#include "api/control/export/capability.h"
-#include "api/control/fleet/capability.h"
+#include "api/control/devices/capability.h"
 #include "api/control/kills/capability.h"
 #include "api/control/people/capability.h"
 #include "api/control/policy/capability.h"
@@ -16,7 +17,6 @@
 #include "api/control/scim/capability.h"
 #include "api/control/service_tokens/capability.h"
 #include "api/control/shared/flags.h"
-#include "api/control/store/capability.h"
 #include "api/control/tokens/capability.h"
 #include "api/feed/capability.h"
 #include "api/resources/capability.h"

@@ -4,7 +4,7 @@
 
 #include "api/control/shared/limiter.h"
 #include "api/server/token_file.h"
-#include "engine/runtime/ticker.h"
+#include "engine/base/ticker.h"
 
 namespace api {
 namespace {

@@ -1,5 +1,6 @@
 # The server as a class; main files and tests run it.
-capabilities_dep = [control_dep, feed_dep, openapi_dep, resource_routes_dep]
+capabilities_dep = [admin_dep, console_dep, control_dep, feed_dep, openapi_dep,
+                    resource_routes_dep]
 server_lib = static_library('server',
   files('access_log.cc', 'async_log.cc', 'capabilities.cc', 'core_metrics.cc', 'credentials.cc',
         'metrics.cc', 'out_of_memory.cc', 'process_metrics.cc', 'request_facts.cc', 'server.cc',

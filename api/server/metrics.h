@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/dispatch/samples.h"
+#include "api/common/samples.h"
 #include "api/http/request.h"
 
 namespace api {

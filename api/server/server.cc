@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/access/authorization.h"
 #include "api/common/replica_name.h"
 #include "api/control/budgets/capability.h"
 #include "api/control/enforcement/capability.h"
-#include "api/dispatch/authorization.h"
 #include "api/dispatch/kind_catalog.h"
 #include "api/http/path_prefix.h"
 #include "api/http/scim_error.h"

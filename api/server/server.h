@@ -19,16 +19,16 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/dispatch/readiness.h"
 #include "api/http/router.h"
 #include "api/http/transport.h"
+#include "api/replica/readiness.h"
 #include "api/server/access_log.h"
 #include "api/server/capabilities.h"
 #include "api/server/metrics.h"
 #include "api/server/service_routes.h"
 #include "api/tracing/tracer.h"
+#include "engine/backend/engine.h"
 #include "engine/base/mutex.h"
-#include "engine/engine.h"
 #include "projections/registry.h"
 
 namespace api {

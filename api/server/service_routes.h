@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "api/dispatch/dispatcher.h"
-#include "api/dispatch/readiness.h"
 #include "api/http/router.h"
 #include "api/http/transport.h"
 #include "api/policy/source.h"
+#include "api/replica/readiness.h"
 #include "api/server/metrics.h"
 
 namespace api {

@@ -8,7 +8,7 @@
 
 #include <absl/status/statusor.h>
 
-#include "api/dispatch/caller.h"
+#include "api/access/caller.h"
 
 namespace api {
 

@@ -7,8 +7,8 @@
 #include <CLI/CLI.hpp>
 #include <absl/strings/str_format.h>
 
+#include "api/common/flag.h"
 #include "api/common/version.h"
-#include "api/dispatch/flag.h"
 #include "api/http/host_and_port.h"
 #include "api/identity/secrets.h"
 #include "engine/base/status_message.h"

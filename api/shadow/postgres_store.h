@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "api/shadow/store.h"
-#include "engine/sql_pool.h"
+#include "engine/backend/sql_pool.h"
 
 namespace api::shadow {
 

@@ -12,7 +12,7 @@
 #include "api/shadow/config.h"
 #include "api/shadow/policy_source.h"
 #include "engine/base/thread.h"
-#include "engine/runtime/trusted_clock.h"
+#include "engine/compaction/trusted_clock.h"
 
 namespace api::shadow {
 

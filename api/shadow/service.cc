@@ -1,6 +1,6 @@
 #include "api/shadow/service.h"
 
-#include "api/dispatch/samples.h"
+#include "api/common/samples.h"
 #include "api/identity/secrets.h"
 #include "api/server/metrics.h"
 #include "engine/base/bytes.h"

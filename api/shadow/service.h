@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "api/dispatch/workers.h"
+#include "api/common/workers.h"
 #include "api/http/transport.h"
 #include "api/shadow/runner.h"
 

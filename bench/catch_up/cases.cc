@@ -7,9 +7,9 @@
 #include "bench/floors/postgres.h"
 #include "bench/support/event_loop.h"
 #include "engine/base/check.h"
-#include "engine/coalescer.h"
-#include "engine/history.h"
 #include "engine/postgres/postgres.h"
+#include "engine/read/coalescer.h"
+#include "engine/state/history.h"
 #include "schemas/streams.h"
 
 namespace bench {

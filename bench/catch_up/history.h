@@ -10,7 +10,7 @@
 #include "bench/support/replicas.h"
 #include "bench/support/route.h"
 #include "bench/support/stores.h"
-#include "engine/snapshot.h"
+#include "engine/startup/snapshot.h"
 
 namespace bench {
 

@@ -12,7 +12,7 @@
 #include <absl/strings/str_format.h>
 #include <unistd.h>
 
-#include "api/control/fleet/handlers.h"
+#include "api/control/devices/handlers.h"
 #include "api/server/server.h"
 #include "bench/devices/site.h"
 #include "bench/support/figures.h"

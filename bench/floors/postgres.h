@@ -7,7 +7,7 @@
 #include <string>
 
 #include "bench/support/loop.h"
-#include "engine/journal.h"
+#include "engine/backend/journal.h"
 
 namespace bench {
 

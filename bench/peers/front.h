@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/dispatch/workers.h"
+#include "api/common/workers.h"
 #include "api/http/router.h"
 #include "api/http/transport.h"
 #include "bench/peers/relational.h"

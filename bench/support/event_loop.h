@@ -10,7 +10,7 @@
 
 #include "engine/base/check.h"
 #include "engine/base/mutex.h"
-#include "engine/coalescer.h"
+#include "engine/read/coalescer.h"
 
 namespace bench {
 

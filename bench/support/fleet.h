@@ -14,9 +14,9 @@
 #include <functional>
 #include <string>
 
+#include "engine/backend/journal.h"
 #include "engine/base/clock.h"
-#include "engine/command.h"
-#include "engine/journal.h"
+#include "engine/write/command.h"
 #include "projections/resources/state.h"
 #include "projections/statuses/state.h"
 

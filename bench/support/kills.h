@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "engine/committer.h"
+#include "engine/write/committer.h"
 
 namespace bench {
 

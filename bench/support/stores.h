@@ -5,9 +5,9 @@
 #include <memory>
 #include <string>
 
-#include "engine/committer.h"
-#include "engine/engine.h"
-#include "engine/follower.h"
+#include "engine/backend/engine.h"
+#include "engine/state/follower.h"
+#include "engine/write/committer.h"
 
 namespace bench {
 

@@ -9,8 +9,8 @@
 #include "bench/support/figures.h"
 #include "bench/support/verify.h"
 #include "bench/targets/comparisons.h"
-#include "engine/history.h"
 #include "engine/postgres/postgres.h"
+#include "engine/state/history.h"
 #include "schemas/streams.h"
 #include "tests/support/session.h"
 

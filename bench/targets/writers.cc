@@ -10,7 +10,7 @@
 #include "bench/support/verify.h"
 #include "bench/targets/comparisons.h"
 #include "engine/base/thread.h"
-#include "engine/coalescer.h"
+#include "engine/read/coalescer.h"
 
 namespace bench {
 namespace {

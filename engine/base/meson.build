@@ -4,10 +4,10 @@ if cpp.has_function('XXH3_64bits_dispatch', prefix: '#include <xxh_x86dispatch.h
   xxhash_dispatch_dep = declare_dependency(compile_args: '-DHALO_XXHASH_DISPATCH')
 endif
 base_lib = static_library('base',
-  files('bytes.cc', 'check.cc', 'checksum.cc', 'clock.cc', 'disk.cc', 'guard.cc',
-        'json/decimal.cc', 'json/text.cc', 'log_format.cc', 'logging.cc', 'mutex.cc', 'owner.cc',
-        'random.cc', 'reason.cc', 'sha256.cc', 'thread.cc', 'cures.cc',
-        'build_id.cc', 'detached_thread.cc'),
+  files('build_id.cc', 'bytes.cc', 'check.cc', 'checksum.cc', 'clock.cc', 'commit_times.cc',
+        'cures.cc', 'detached_thread.cc', 'disk.cc', 'file_head.cc', 'guard.cc', 'log_format.cc',
+        'logging.cc', 'mutex.cc', 'owner.cc', 'random.cc', 'reason.cc', 'sha256.cc', 'thread.cc',
+        'ticker.cc', 'workers.cc', 'json/decimal.cc', 'json/text.cc'),
   kwargs: engine_part,
   dependencies: [pch_dep, absl_dep, crypto_dep, threads_dep, xxhash_dep, xxhash_dispatch_dep])
 base_dep = declare_dependency(link_with: base_lib, include_directories: root_inc,

@@ -3,9 +3,9 @@
 #include <ranges>
 #include <set>
 
+#include "engine/backend/budget_check.h"
 #include "engine/base/mutex.h"
 #include "engine/base/status_macros.h"
-#include "engine/budget_check.h"
 
 namespace engine::memory::inline libhalo {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "engine/budgets.h"
+#include "engine/backend/budgets.h"
 
 namespace engine::memory::inline libhalo {
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "engine/key_value.h"
+#include "engine/backend/key_value.h"
 #include "engine/memory/rows.h"
 
 namespace engine::memory::inline libhalo {

@@ -4,9 +4,9 @@
 #include <chrono>
 #include <utility>
 
+#include "engine/backend/timed_holder.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/timed_holder.h"
 
 namespace engine::memory::inline libhalo {
 namespace {

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "engine/backend/lease.h"
 #include "engine/base/mutex.h"
-#include "engine/lease.h"
 #include "engine/memory/rows.h"
 
 namespace engine::memory::inline libhalo {

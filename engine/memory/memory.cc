@@ -4,20 +4,20 @@
 #include <map>
 #include <utility>
 
-#include "engine/answer_table.h"
-#include "engine/append_check.h"
+#include "engine/backend/append_check.h"
+#include "engine/backend/compaction_check.h"
+#include "engine/backend/local_presence.h"
+#include "engine/backend/news_page.h"
 #include "engine/base/guard.h"
 #include "engine/base/mutex.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
-#include "engine/compaction_check.h"
-#include "engine/local_presence.h"
+#include "engine/memory/answer_table.h"
 #include "engine/memory/budgets.h"
 #include "engine/memory/key_value.h"
 #include "engine/memory/leases.h"
 #include "engine/memory/rows.h"
 #include "engine/memory/turn.h"
-#include "engine/news_page.h"
 
 namespace engine::memory::inline libhalo {
 namespace {

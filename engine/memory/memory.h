@@ -7,8 +7,8 @@
 
 #include <memory>
 
+#include "engine/backend/engine.h"
 #include "engine/base/clock.h"
-#include "engine/engine.h"
 
 namespace engine::memory::inline libhalo {
 

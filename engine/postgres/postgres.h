@@ -10,9 +10,9 @@
 
 #include <absl/status/statusor.h>
 
-#include "engine/engine.h"
+#include "engine/backend/engine.h"
+#include "engine/postgres/client/stats.h"
 #include "engine/postgres/options.h"
-#include "engine/postgres/stats.h"
 
 namespace engine::postgres::inline libhalo {
 

@@ -6,8 +6,8 @@
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/history.h"
-#include "engine/runtime/checkpoint_writer.h"
+#include "engine/startup/checkpoint_writer.h"
+#include "engine/state/history.h"
 
 namespace engine::inline libhalo {
 namespace {

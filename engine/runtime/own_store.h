@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
-#include "engine/follower.h"
-#include "engine/runtime/snapshots.h"
+#include "engine/startup/snapshots.h"
+#include "engine/state/follower.h"
 
 namespace engine::inline libhalo {
 

@@ -2,16 +2,16 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/backend/row_damage.h"
+#include "engine/backend/stream_name.h"
 #include "engine/base/fair_queue.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/history.h"
-#include "engine/row_damage.h"
 #include "engine/runtime/checkpoint_monitor.h"
-#include "engine/runtime/checkpoint_store.h"
-#include "engine/stream_name.h"
+#include "engine/startup/checkpoint_store.h"
+#include "engine/state/history.h"
 
 namespace engine::inline libhalo {
 namespace {

@@ -4,20 +4,20 @@
 // which requests wait for, and one over the audit alone, which nobody's request pays for. Plus
 // the committer, the heartbeat, and a background look at the store every second, which verifies
 // new audit entries and notices a changed history when nobody asks for anything. A commit of
-// another replica wakes the main lane at once (engine/wake_up.h).
+// another replica wakes the main lane at once (engine/backend/wake_up.h).
 
 #pragma once
 
-#include "engine/commit_times.h"
-#include "engine/committer.h"
-#include "engine/heartbeat.h"
-#include "engine/lineage_writer.h"
-#include "engine/roster.h"
-#include "engine/runtime/compaction.h"
-#include "engine/runtime/lane.h"
-#include "engine/runtime/snapshots.h"
+#include "engine/base/commit_times.h"
+#include "engine/compaction/compaction.h"
+#include "engine/compaction/sweeper.h"
+#include "engine/heartbeat/heartbeat.h"
+#include "engine/heartbeat/roster.h"
+#include "engine/read/lane.h"
 #include "engine/runtime/state_comparer.h"
-#include "engine/runtime/sweeper.h"
+#include "engine/startup/snapshots.h"
+#include "engine/write/committer.h"
+#include "engine/write/lineage_writer.h"
 
 namespace engine::inline libhalo {
 
@@ -74,7 +74,7 @@ class Runtime {
  public:
   // Brings both lanes up to date, from their snapshots if they have some, else from checkpoints
   // (progress goes to the log), and starts the threads. Blocks until then. A damaged stream is no
-  // failure: it is stopped, see engine/follower.h.
+  // failure: it is stopped, see engine/state/follower.h.
   //
   // Fails as Journal::Scan does. `engine` must outlive the result.
   static absl::StatusOr<std::unique_ptr<Runtime>> Start(Engine& engine, RuntimeSetup setup);

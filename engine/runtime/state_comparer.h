@@ -14,11 +14,11 @@
 #include <string>
 #include <vector>
 
-#include "engine/follower.h"
+#include "engine/backend/key_value.h"
+#include "engine/base/ticker.h"
 #include "engine/health.h"
-#include "engine/key_value.h"
-#include "engine/roster.h"
-#include "engine/runtime/ticker.h"
+#include "engine/heartbeat/roster.h"
+#include "engine/state/follower.h"
 
 namespace engine::inline libhalo {
 

@@ -1,8 +1,8 @@
 #include "engine/sqlite/budgets.h"
 
+#include "engine/backend/budget_check.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/budget_check.h"
 
 namespace engine::sqlite::inline libhalo {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "engine/budgets.h"
+#include "engine/backend/budgets.h"
 #include "engine/sqlite/database.h"
 
 namespace engine::sqlite::inline libhalo {

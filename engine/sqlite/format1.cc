@@ -5,12 +5,12 @@
 
 #include <absl/strings/str_format.h>
 
-#include "engine/answer_table.h"
 #include "engine/base/bytes.h"
+#include "engine/base/file_head.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
-#include "engine/file_head.h"
+#include "engine/memory/answer_table.h"
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/state_rows.h"
 #include "engine/sqlite/stream_reader.h"

@@ -3,15 +3,15 @@
 #include <absl/strings/str_format.h>
 #include <fcntl.h>
 
+#include "engine/backend/row_damage.h"
+#include "engine/backend/stream_name.h"
 #include "engine/base/bytes.h"
+#include "engine/base/file_head.h"
 #include "engine/base/guard.h"
 #include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
-#include "engine/file_head.h"
-#include "engine/row_damage.h"
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/schema.h"
-#include "engine/stream_name.h"
 
 namespace engine::sqlite::inline libhalo {
 namespace {

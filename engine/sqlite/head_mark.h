@@ -6,7 +6,7 @@
 
 #pragma once
 
-#include "engine/journal.h"
+#include "engine/backend/journal.h"
 #include "engine/sqlite/connection.h"
 #include "engine/sqlite/directory.h"
 

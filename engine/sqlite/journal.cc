@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "engine/answer_table.h"
+#include "engine/backend/compaction_check.h"
 #include "engine/base/guard.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
-#include "engine/compaction_check.h"
+#include "engine/memory/answer_table.h"
 #include "engine/sqlite/journal_tables.h"
 
 namespace engine::sqlite::inline libhalo {

@@ -1,11 +1,11 @@
-// SqliteJournal implements engine/journal.h on `halo.db`.
+// SqliteJournal implements engine/backend/journal.h on `halo.db`.
 //
 // Memory holds only the tails, so a catch-up with nothing new runs no SQL. The journal's lock is in
 // this process; SQLite's is taken only for the commit, so that the other seams do not wait for it.
 
 #pragma once
 
-#include "engine/append_check.h"
+#include "engine/backend/append_check.h"
 #include "engine/memory/leases.h"
 #include "engine/sqlite/database.h"
 

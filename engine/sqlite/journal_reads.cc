@@ -4,9 +4,9 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/backend/news_page.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/news_page.h"
 #include "engine/sqlite/journal.h"
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/stream_reader.h"

@@ -4,10 +4,10 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/backend/compaction_check.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/compaction_check.h"
 
 namespace engine::sqlite::inline libhalo {
 

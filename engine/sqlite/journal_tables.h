@@ -5,7 +5,7 @@
 #include <span>
 #include <vector>
 
-#include "engine/append_check.h"
+#include "engine/backend/append_check.h"
 #include "engine/sqlite/connection.h"
 
 namespace engine::sqlite::inline libhalo {

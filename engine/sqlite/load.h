@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "engine/load.h"
+#include "engine/backend/load.h"
 
 namespace engine::sqlite::inline libhalo {
 

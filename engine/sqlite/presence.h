@@ -7,7 +7,7 @@
 
 #include <atomic>
 
-#include "engine/local_presence.h"
+#include "engine/backend/local_presence.h"
 #include "engine/sqlite/database.h"
 
 namespace engine::sqlite::inline libhalo {

@@ -2,11 +2,11 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/backend/floor_proof.h"
+#include "engine/backend/row_damage.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/floor_proof.h"
-#include "engine/row_damage.h"
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/schema.h"
 

@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "engine/journal.h"
+#include "engine/backend/journal.h"
 #include "engine/sqlite/connection.h"
 
 namespace engine::sqlite::inline libhalo {

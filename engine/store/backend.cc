@@ -3,12 +3,12 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/guard.h"
-#include "engine/file/backend.h"
-#include "engine/file/catalogue.h"
 #include "engine/memory/memory.h"
-#include "engine/postgres/inspect.h"
+#include "engine/postgres/admin/inspect.h"
 #include "engine/postgres/migrate.h"
 #include "engine/postgres/postgres.h"
+#include "engine/sqlite/backend.h"
+#include "engine/sqlite/catalogue.h"
 #include "engine/store/own_streams.h"
 
 namespace engine::inline libhalo {

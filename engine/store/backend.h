@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "engine/engine.h"
+#include "engine/backend/engine.h"
 #include "engine/store.h"
 
 namespace engine::inline libhalo {

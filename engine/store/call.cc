@@ -6,7 +6,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "engine/store.h"
-#include "engine/store/user_code.h"
+#include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
 namespace {

@@ -7,7 +7,7 @@
 #include <absl/functional/function_ref.h>
 #include <absl/status/statusor.h>
 
-#include "engine/runtime/await.h"
+#include "engine/base/await.h"
 #include "engine/store/timers.h"
 
 namespace engine::inline libhalo {

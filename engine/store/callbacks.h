@@ -4,9 +4,9 @@
 
 #include <absl/functional/function_ref.h>
 
+#include "engine/base/workers.h"
 #include "engine/store.h"
-#include "engine/store/user_code.h"
-#include "engine/store/workers.h"
+#include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
 

@@ -5,7 +5,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/store/call.h"
-#include "engine/store/user_code.h"
+#include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
 namespace {

@@ -2,17 +2,17 @@
 
 #pragma once
 
-#include "engine/runtime/await.h"
-#include "engine/runtime/page_cache.h"
+#include "engine/base/await.h"
+#include "engine/base/workers.h"
+#include "engine/read/page_cache.h"
 #include "engine/runtime/runtime.h"
 #include "engine/store.h"
 #include "engine/store/callbacks.h"
-#include "engine/store/declarations.h"
 #include "engine/store/job_list.h"
 #include "engine/store/repairer.h"
 #include "engine/store/timers.h"
 #include "engine/store/turns.h"
-#include "engine/store/workers.h"
+#include "engine/tables/declarations.h"
 
 namespace engine::inline libhalo {
 

@@ -8,7 +8,7 @@
 #include "engine/store/call.h"
 #include "engine/store/core.h"
 #include "engine/store/own_streams.h"
-#include "engine/store/table_projection.h"
+#include "engine/tables/table_projection.h"
 
 namespace engine::inline libhalo {
 namespace {

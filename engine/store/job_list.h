@@ -5,9 +5,9 @@
 #include <map>
 #include <set>
 
-#include "engine/key_value.h"
+#include "engine/backend/key_value.h"
+#include "engine/base/workers.h"
 #include "engine/store.h"
-#include "engine/store/workers.h"
 
 namespace engine::inline libhalo {
 

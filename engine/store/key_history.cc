@@ -1,7 +1,7 @@
 #include "engine/store/key_history.h"
 
+#include "engine/backend/row_damage.h"
 #include "engine/base/guard.h"
-#include "engine/row_damage.h"
 #include "engine/store/call.h"
 #include "engine/store/past.h"
 

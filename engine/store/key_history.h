@@ -4,7 +4,7 @@
 #pragma once
 
 #include "engine/store/core.h"
-#include "engine/store/table_image.h"
+#include "engine/tables/table_image.h"
 
 namespace engine::inline libhalo {
 

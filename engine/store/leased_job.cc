@@ -2,7 +2,7 @@
 
 #include "engine/base/logging.h"
 #include "engine/store/call.h"
-#include "engine/store/user_code.h"
+#include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
 

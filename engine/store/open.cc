@@ -13,7 +13,7 @@
 #include "engine/store/own_streams.h"
 #include "engine/store/padding.h"
 #include "engine/store/unique_index_writes.h"
-#include "engine/store/unique_indexes.h"
+#include "engine/tables/unique_indexes.h"
 
 namespace engine::inline libhalo {
 namespace {

@@ -1,8 +1,8 @@
 #include "engine/store/own_streams.h"
 
+#include "engine/backend/row_damage.h"
 #include "engine/base/checksum.h"
 #include "engine/base/guard.h"
-#include "engine/row_damage.h"
 
 namespace engine::inline libhalo {
 namespace {

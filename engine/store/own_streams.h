@@ -1,11 +1,11 @@
 // Store::Open adds four streams to the embedder's: the audit, subscribers' checkpoints, the
-// lineage, and the record of unique indexes (engine/store/unique_indexes.h).
+// lineage, and the record of unique indexes (engine/tables/unique_indexes.h).
 
 #pragma once
 
 #include "engine/runtime/runtime.h"
 #include "engine/store.h"
-#include "engine/store/reserved.h"
+#include "engine/tables/reserved.h"
 
 namespace engine::inline libhalo {
 

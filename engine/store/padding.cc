@@ -9,8 +9,8 @@
 #include "engine/store/call.h"
 #include "engine/store/fetch.h"
 #include "engine/store/own_streams.h"
-#include "engine/store/user_code.h"
 #include "engine/store/write.h"
+#include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
 namespace {

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "engine/store/core.h"
-#include "engine/store/reserved.h"
+#include "engine/tables/reserved.h"
 
 namespace engine::inline libhalo {
 

@@ -1,15 +1,15 @@
 #include "engine/store/past.h"
 
 #include "engine/past.h"
+#include "engine/state/stream_loader.h"
 #include "engine/store/backend.h"
 #include "engine/store/call.h"
 #include "engine/store/fetch.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/padding.h"
-#include "engine/store/table_projection.h"
-#include "engine/store/user_code.h"
-#include "engine/store/view_reader.h"
-#include "engine/stream_loader.h"
+#include "engine/tables/table_projection.h"
+#include "engine/tables/user_code.h"
+#include "engine/tables/view_reader.h"
 
 namespace engine::inline libhalo {
 namespace {

@@ -3,8 +3,8 @@
 #include "engine/store/call.h"
 #include "engine/store/fetch.h"
 #include "engine/store/key_history.h"
-#include "engine/store/user_code.h"
-#include "engine/store/view_reader.h"
+#include "engine/tables/user_code.h"
+#include "engine/tables/view_reader.h"
 
 namespace engine::inline libhalo {
 namespace {

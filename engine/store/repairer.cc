@@ -6,9 +6,9 @@
 #include "engine/base/status_macros.h"
 #include "engine/store/core.h"
 #include "engine/store/own_streams.h"
-#include "engine/store/table_image.h"
-#include "engine/store/unique_indexes.h"
-#include "engine/store/user_code.h"
+#include "engine/tables/table_image.h"
+#include "engine/tables/unique_indexes.h"
+#include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
 namespace {

@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "engine/command.h"
 #include "engine/store.h"
+#include "engine/write/command.h"
 
 namespace engine::inline libhalo {
 

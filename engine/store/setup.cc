@@ -9,7 +9,7 @@
 #include "engine/runtime/own_store.h"
 #include "engine/store/core.h"
 #include "engine/store/own_streams.h"
-#include "engine/store/table_projection.h"
+#include "engine/tables/table_projection.h"
 
 namespace engine::inline libhalo {
 namespace {

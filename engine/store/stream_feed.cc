@@ -2,9 +2,9 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/backend/row_damage.h"
 #include "engine/base/guard.h"
-#include "engine/row_damage.h"
-#include "engine/store/table_image.h"
+#include "engine/tables/table_image.h"
 
 namespace engine::inline libhalo {
 namespace {

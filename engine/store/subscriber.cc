@@ -10,8 +10,8 @@
 #include "engine/store/own_streams.h"
 #include "engine/store/past.h"
 #include "engine/store/subscription.h"
-#include "engine/store/user_code.h"
 #include "engine/store/write.h"
+#include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
 namespace {

@@ -8,7 +8,7 @@
 #include "engine/store/call.h"
 #include "engine/store/fetch.h"
 #include "engine/store/stream_feed.h"
-#include "engine/store/user_code.h"
+#include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
 namespace {

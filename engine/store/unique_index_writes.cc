@@ -1,9 +1,9 @@
 #include "engine/store/unique_index_writes.h"
 
 #include "engine/base/guard.h"
-#include "engine/store/unique_indexes.h"
-#include "engine/store/user_code.h"
 #include "engine/store/write.h"
+#include "engine/tables/unique_indexes.h"
+#include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
 

@@ -1,5 +1,5 @@
-// Commits the record of unique indexes (engine/store/unique_indexes.h) when a store opens, and when
-// a program drops an index.
+// Commits the record of unique indexes (engine/tables/unique_indexes.h) when a store opens, and
+// when a program drops an index.
 
 #pragma once
 

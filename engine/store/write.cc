@@ -4,7 +4,7 @@
 #include "engine/base/status_message.h"
 #include "engine/store/call.h"
 #include "engine/store/retry_key.h"
-#include "engine/store/user_code.h"
+#include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
 namespace {

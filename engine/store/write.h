@@ -3,7 +3,7 @@
 #pragma once
 
 #include "engine/store/core.h"
-#include "engine/store/view_reader.h"
+#include "engine/tables/view_reader.h"
 
 namespace engine::inline libhalo {
 

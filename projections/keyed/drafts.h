@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/command.h"
+#include "engine/write/command.h"
 #include "projections/keyed/image.h"
 #include "schemas/codec.h"
 #include "schemas/removal_generated.h"

@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "engine/journal.h"
+#include "engine/backend/journal.h"
 #include "projections/digest_term.h"
 
 namespace projections {

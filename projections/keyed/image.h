@@ -4,7 +4,7 @@
 #pragma once
 
 #include "engine/base/status_macros.h"
-#include "engine/projection.h"
+#include "engine/state/projection.h"
 #include "projections/keyed/table.h"
 
 namespace projections {

@@ -15,8 +15,8 @@
 #include <string_view>
 #include <utility>
 
+#include "engine/backend/journal.h"
 #include "engine/base/payload.h"
-#include "engine/journal.h"
 #include "projections/keyed/entry.h"
 #include "projections/keyed/slots.h"
 #include "projections/search/spec_outline.h"

@@ -32,7 +32,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/footprint.h"
+#include "engine/write/footprint.h"
 #include "projections/resources/image.h"
 
 namespace projections {

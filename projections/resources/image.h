@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/view.h"
+#include "engine/state/view.h"
 #include "projections/keyed/image.h"
 #include "projections/resources/order.h"
 #include "projections/resources/stream.h"

@@ -19,7 +19,7 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/command.h"
+#include "engine/write/command.h"
 #include "projections/registry.h"
 #include "projections/resources/image.h"
 #include "projections/resources/names.h"

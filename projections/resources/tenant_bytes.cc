@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "engine/command.h"
+#include "engine/write/command.h"
 #include "projections/resources/image.h"
 
 namespace projections {

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "engine/base/guard.h"
-#include "engine/footprint.h"
+#include "engine/write/footprint.h"
 #include "projections/statuses/image.h"
 
 namespace projections {

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "engine/base/clock.h"
-#include "engine/view.h"
+#include "engine/state/view.h"
 #include "projections/keyed/image.h"
 #include "projections/statuses/stream.h"
 #include "schemas/streams.h"

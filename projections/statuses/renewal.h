@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/command.h"
-#include "engine/journal.h"
+#include "engine/backend/journal.h"
+#include "engine/write/command.h"
 #include "projections/statuses/image.h"
 
 namespace projections {

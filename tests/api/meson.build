@@ -1,7 +1,7 @@
 # The folders of a program add their sources to `cases` and their libraries to `needs`.
 foreach name, folders : {
   'api_libraries': ['http', 'http_client', 'tracing', 'spec_schema', 'policy'],
-  'api_dispatch': ['identity', 'dispatch'],
+  'api_dispatch': ['common', 'identity', 'replica', 'access', 'dispatch'],
   'api_routes': ['control', 'resources', 'openapi'],
   'api_server': ['feed', 'server'],
   'api_programs': ['cli', 'main'],

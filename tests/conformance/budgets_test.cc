@@ -1,13 +1,13 @@
-// The contract of engine/budgets.h, on every backend.
+// The contract of engine/backend/budgets.h, on every backend.
 
-#include "engine/budgets.h"
+#include "engine/backend/budgets.h"
 
 #include <atomic>
 
 #include <gmock/gmock.h>
 
+#include "engine/backend/budget_check.h"
 #include "engine/base/thread.h"
-#include "engine/budget_check.h"
 #include "tests/conformance/conformance.h"
 #include "tests/support/status_matchers.h"
 

@@ -11,8 +11,8 @@
 
 #include <gmock/gmock.h>
 
-#include "engine/compactor.h"
-#include "engine/follower.h"
+#include "engine/compaction/compactor.h"
+#include "engine/state/follower.h"
 #include "tests/conformance/conformance.h"
 #include "tests/support/status_matchers.h"
 #include "tests/support/toy_fold.h"

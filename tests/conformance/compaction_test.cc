@@ -7,8 +7,8 @@
 
 #include <gmock/gmock.h>
 
-#include "engine/compactor.h"
-#include "engine/follower.h"
+#include "engine/compaction/compactor.h"
+#include "engine/state/follower.h"
 #include "tests/support/seeded_random.h"
 #include "tests/support/status_matchers.h"
 #include "tests/support/toy_fold.h"

@@ -15,7 +15,7 @@
 
 #include <gtest/gtest.h>
 
-#include "engine/engine.h"
+#include "engine/backend/engine.h"
 #include "tests/support/row_builder.h"
 
 namespace conformance {

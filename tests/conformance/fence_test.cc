@@ -6,8 +6,8 @@
 
 #include <gmock/gmock.h>
 
+#include "engine/backend/lease.h"
 #include "engine/base/status_macros.h"
-#include "engine/lease.h"
 #include "tests/conformance/conformance.h"
 #include "tests/support/poll.h"
 #include "tests/support/status_matchers.h"

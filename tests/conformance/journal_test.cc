@@ -4,7 +4,7 @@
 
 #include <gmock/gmock.h>
 
-#include "engine/append_check.h"
+#include "engine/backend/append_check.h"
 #include "engine/base/mutex.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/thread.h"

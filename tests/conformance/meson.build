@@ -4,6 +4,6 @@ conformance_lib = static_library('conformance',
         'journal_test.cc', 'key_value_test.cc', 'lease_test.cc', 'presence_test.cc',
         'budgets_test.cc', 'checkpoint_test.cc'),
   override_options: unoptimised,
-  include_directories: root_inc, dependencies: [engine_support_dep, runtime_dep])
+  include_directories: root_inc, dependencies: [engine_support_dep])
 conformance_dep = declare_dependency(link_whole: conformance_lib,
-  dependencies: [engine_support_dep, runtime_dep])
+  dependencies: [engine_support_dep])

@@ -196,7 +196,7 @@ export async function AnAdminPagesThroughATreeAndChoosesAmongMany() {
 
 export async function TheFirstSpecFollowsReferencesAndEnds() {
   // Older versions of Node.js do not take a `.js` file for a module.
-  const file = new URL('../../api/control/console/web/shared/first_spec.js', import.meta.url);
+  const file = new URL('../../api/console/web/shared/first_spec.js', import.meta.url);
   const { firstSpec } = await import(`data:text/javascript;base64,${readFileSync(file, 'base64')}`);
   const schema = {
     allOf: [{ $ref: '#/$defs/a~1b' }, { required: ['ports', 'id'] }],

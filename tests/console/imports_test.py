@@ -6,7 +6,7 @@ import posixpath
 import re
 import unittest
 
-WEB = pathlib.Path(__file__).resolve().parents[2] / "api/control/console/web"
+WEB = pathlib.Path(__file__).resolve().parents[2] / "api/console/web"
 # A module may import from its own layer, and from those after it.
 LAYERS = ["main.js", "frame", "pages", "shared", "ui", "lib"]
 # It matches static and dynamic imports, exports from another module, and types in JSDoc comments.

@@ -8,7 +8,7 @@ test('console', find_program('env'), args: ['node', files('run.mjs'), meson.curr
           'ConsoleRoles.AnAuditor*', 'ConsoleLooks.EachPageIsReadableInTheDark',
           'ConsoleLooks.NoPageScrollsSideways', 'ConsoleActions.AnAdminKills*',
           'ConsoleProposals.AnAdminProposes*', 'ConsoleWrites.Each*']),
-        'HALO_TEST_LONG_CODE': 'api/control/console/:tests/console/'},
+        'HALO_TEST_LONG_CODE': 'api/console/:tests/console/'},
   protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 450, priority: 1,
   depends: [halo_server, halo, outside_files])
 

@@ -8,7 +8,7 @@ import { company } from './company.mjs';
 import { Server, lane } from './server.mjs';
 import { BUTTONS, READING_ACTIONS, WRITING_CALLS } from './writes.mjs';
 
-const WEB = new URL('../../api/control/console/web/', import.meta.url);
+const WEB = new URL('../../api/console/web/', import.meta.url);
 
 function countIn(pattern) {
   const files = readdirSync(WEB, { recursive: true }).filter((file) => file.endsWith('.js'));

@@ -6,7 +6,7 @@ plane_lib = static_library('plane', files('plane.cc'), link_with: common_lib,
 
 # The folders of a program add their sources to `cases` and their libraries to `needs`.
 foreach name, folders : {
-  'fleet_cases': ['fleet', 'kill', 'policy', 'portal', 'releases', 'budgets'],
+  'fleet_cases': ['devices', 'kills', 'policy', 'portal', 'releases', 'budgets'],
   'people_cases': ['people', 'tokens', 'console_api', 'scim', 'enforcement'],
   'controller_cases': ['requests', 'commands', 'controller'],
   'data_cases': ['export', 'import', 'shadow', 'doctor'],

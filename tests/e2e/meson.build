@@ -4,7 +4,7 @@ e2e_test = executable('e2e_test',
         'state.cc', 'storm_test.cc', 'tracing_test.cc', 'watch_test.cc', 'watcher.cc'),
   override_options: unoptimised,
   cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
-  dependencies: [collector_support_dep, server_support_dep, json_dep, file_dep,
+  dependencies: [collector_support_dep, server_support_dep, json_dep, engine_sqlite_dep,
                  engine_postgres_dep, curl_dep])
 test('e2e', e2e_test, protocol: 'gtest', suite: ['e2e', 'servers'], is_parallel: false,
   timeout: 1200, depends: [halo_server, halo])

@@ -6,8 +6,8 @@
 #include <boost/json.hpp>
 
 #include "engine/base/status_macros.h"
-#include "engine/file/backend.h"
 #include "engine/postgres/postgres.h"
+#include "engine/sqlite/backend.h"
 #include "schemas/streams.h"
 
 namespace e2e {

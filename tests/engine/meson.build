@@ -1,20 +1,34 @@
-subdir('base')
-subdir('postgres')
-subdir('memory')
+# The folders are those of engine/. Most of them add their sources to these four programs.
+engine_cases = []
+store_cases = []
+read_models_cases = []
+snapshots_cases = []
+foreach folder : ['base', 'backend', 'memory', 'sqlite', 'postgres', 'audit', 'leader', 'state',
+  'heartbeat', 'read', 'write', 'startup', 'compaction', 'runtime', 'tables', 'store']
+  subdir(folder)
+endforeach
 
-engine_test = executable('engine_test', files(
-    'answer_table_test.cc', 'audit_chain_test.cc', 'audit_cover_test.cc', 'clock_skew_test.cc',
-    'coalescer_loop_test.cc', 'committer_load_test.cc',
-    'coalescer_test.cc', 'committer_test.cc', 'compaction_check_test.cc', 'compactor_test.cc',
-    'elector_test.cc', 'fence_test.cc', 'fenced_test.cc',
-    'file_head_test.cc', 'follower_test.cc', 'footprint_test.cc', 'heartbeat_test.cc',
-    'lease_test.cc', 'news_page_test.cc', 'proof_test.cc', 'proven_test.cc', 'rebuild_test.cc',
-    'retry_test.cc', 'serialisable_test.cc', 'snapshot_format_test.cc', 'snapshot_test.cc',
-    'roster_test.cc', 'rounds_test.cc', 'unknown_outcome_test.cc'),
-  memory_cases, postgres_unit_cases,
+engine_test = executable('engine_test', engine_cases,
   override_options: unoptimised,
   dependencies: [conformance_dep, engine_postgres_dep, memory_dep])
 test('engine', engine_test, protocol: 'gtest', suite: ['unit', 'quick', 'library'])
-subdir('sqlite')
-subdir('runtime')
-subdir('store')
+
+store_test = executable('store_test', store_cases,
+  override_options: unoptimised,
+  cpp_args: '-DHALO_LATE_EXIT="@0@"'.format(late_exit.full_path()),
+  dependencies: [engine_support_dep, postgres_support_dep, store_dep])
+test('store', store_test, protocol: 'gtest', suite: ['postgres', 'library'], timeout: 300,
+  depends: late_exit)
+
+read_models_test = executable('read_models_test', read_models_cases, flat_test_events,
+  override_options: unoptimised,
+  dependencies: [engine_support_dep, flatbuffers_dep, postgres_support_dep, store_dep])
+test('read_models', read_models_test, protocol: 'gtest', suite: ['postgres', 'library'],
+  timeout: 300)
+
+library_snapshots_test = executable('library_snapshots_test', snapshots_cases,
+  override_options: unoptimised,
+  cpp_args: '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"',
+  dependencies: [engine_support_dep, postgres_support_dep, store_dep])
+test('library_snapshots', library_snapshots_test, protocol: 'gtest',
+  suite: ['postgres', 'library'], timeout: 300)

@@ -2,14 +2,14 @@
 // that it gets to the parser behind that check.
 
 #include "api/control/people/cookie.h"
-#include "api/dispatch/cursor.h"
 #include "api/identity/base64.h"
 #include "api/identity/token.h"
 #include "api/identity/user_id.h"
+#include "api/replica/cursor.h"
 #include "api/resources/list_cursor.h"
 #include "engine/base/bytes.h"
 #include "engine/base/checksum.h"
-#include "engine/postgres/address.h"
+#include "engine/postgres/client/address.h"
 #include "tests/fuzz/target.h"
 
 namespace fuzz {

@@ -2,11 +2,11 @@
 
 #include <map>
 
-#include "api/cli/audit_copy.h"
+#include "api/cli/store/audit_copy.h"
 #include "api/control/releases/bundle.h"
 #include "api/import/halos.h"
 #include "api/import/halos_lines.h"
-#include "engine/audit_chain.h"
+#include "engine/audit/audit_chain.h"
 #include "engine/base/status_macros.h"
 #include "tests/fuzz/target.h"
 

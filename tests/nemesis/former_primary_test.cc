@@ -3,8 +3,8 @@
 #include <absl/strings/str_format.h>
 #include <gmock/gmock.h>
 
-#include "engine/postgres/inspect.h"
-#include "engine/postgres/long_transaction.h"
+#include "engine/postgres/admin/inspect.h"
+#include "engine/postgres/admin/long_transaction.h"
 #include "engine/postgres/migrate.h"
 #include "engine/postgres/postgres.h"
 #include "engine/store.h"

@@ -15,10 +15,10 @@
 #include <unistd.h>
 
 #include "engine/base/thread.h"
-#include "engine/elector.h"
-#include "engine/fenced.h"
+#include "engine/leader/elector.h"
 #include "engine/postgres/migrate.h"
 #include "engine/postgres/postgres.h"
+#include "engine/write/fenced.h"
 #include "tests/support/poll.h"
 #include "tests/support/postgres.h"
 #include "tests/support/process.h"

@@ -6,9 +6,9 @@
 
 #include <gtest/gtest.h>
 
-#include "engine/compactor.h"
-#include "engine/follower.h"
+#include "engine/compaction/compactor.h"
 #include "engine/memory/memory.h"
+#include "engine/state/follower.h"
 #include "projections/resources/document.h"
 #include "tests/projections/resources/store.h"
 #include "tests/support/row_builder.h"

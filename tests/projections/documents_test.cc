@@ -4,8 +4,8 @@
 
 #include <gmock/gmock.h>
 
-#include "engine/follower.h"
 #include "engine/memory/memory.h"
+#include "engine/state/follower.h"
 #include "projections/keyed/projection.h"
 #include "schemas/codec.h"
 #include "schemas/document_generated.h"

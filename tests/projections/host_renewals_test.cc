@@ -1,4 +1,4 @@
-#include "projections/fleet/host_renewals.h"
+#include "projections/devices/host_renewals.h"
 
 #include <deque>
 

@@ -7,9 +7,9 @@
 
 #include <gtest/gtest.h>
 
-#include "engine/committer.h"
-#include "engine/follower.h"
 #include "engine/memory/memory.h"
+#include "engine/state/follower.h"
+#include "engine/write/committer.h"
 #include "projections/all.h"
 #include "projections/audit.h"
 #include "projections/kill_list.h"

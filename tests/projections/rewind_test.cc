@@ -9,9 +9,9 @@
 #include <absl/strings/str_format.h>
 #include <gmock/gmock.h>
 
-#include "engine/compactor.h"
-#include "engine/follower.h"
+#include "engine/compaction/compactor.h"
 #include "engine/memory/memory.h"
+#include "engine/state/follower.h"
 #include "projections/all.h"
 #include "tests/projections/statuses/reports.h"
 #include "tests/support/hooked_journal.h"

@@ -6,8 +6,8 @@
 
 #include <gtest/gtest.h>
 
+#include "engine/backend/journal.h"
 #include "engine/base/bytes.h"
-#include "engine/journal.h"
 #include "schemas/killswitch_generated.h"
 #include "tests/support/seeded_random.h"
 #include "tests/support/status_matchers.h"

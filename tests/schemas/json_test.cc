@@ -6,7 +6,7 @@
 #include <flatbuffers/reflection.h>
 #include <gtest/gtest.h>
 
-#include "engine/audit_chain.h"
+#include "engine/audit/audit_chain.h"
 #include "schemas/codec.h"
 #include "schemas/killswitch_generated.h"
 #include "schemas/streams.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "engine/runtime/trusted_clock.h"
+#include "engine/compaction/trusted_clock.h"
 #include "projections/recovery.h"
 #include "tests/simulation/scheduler.h"
 

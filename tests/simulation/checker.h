@@ -5,7 +5,7 @@
 
 #include <set>
 
-#include "engine/view.h"
+#include "engine/state/view.h"
 #include "tests/simulation/database.h"
 #include "tests/simulation/disks.h"
 #include "tests/simulation/facts.h"

@@ -1,6 +1,6 @@
 #include "tests/simulation/connection.h"
 
-#include "engine/append_check.h"
+#include "engine/backend/append_check.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/memory/key_value.h"

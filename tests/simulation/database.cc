@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "engine/append_check.h"
+#include "engine/backend/append_check.h"
+#include "engine/backend/compaction_check.h"
+#include "engine/backend/news_page.h"
 #include "engine/base/status_macros.h"
-#include "engine/compaction_check.h"
-#include "engine/news_page.h"
 
 namespace simulation {
 

@@ -6,10 +6,10 @@
 #include <deque>
 #include <map>
 
-#include "engine/answer_table.h"
-#include "engine/budgets.h"
-#include "engine/journal.h"
-#include "engine/local_presence.h"
+#include "engine/backend/budgets.h"
+#include "engine/backend/journal.h"
+#include "engine/backend/local_presence.h"
+#include "engine/memory/answer_table.h"
 #include "engine/memory/budgets.h"
 #include "engine/memory/leases.h"
 #include "engine/memory/turn.h"

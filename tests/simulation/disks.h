@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "engine/journal.h"
+#include "engine/backend/journal.h"
 #include "tests/simulation/story.h"
 
 namespace simulation {

@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "engine/journal.h"
+#include "engine/backend/journal.h"
 
 namespace simulation {
 

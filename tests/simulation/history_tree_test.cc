@@ -4,7 +4,7 @@
 #include <set>
 
 #include "api/control/recovery/records.h"
-#include "engine/follower.h"
+#include "engine/state/follower.h"
 #include "projections/all.h"
 #include "projections/kill_list.h"
 #include "projections/scim/drafts.h"

@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "api/dispatch/flag.h"
+#include "api/common/flag.h"
 #include "engine/base/check.h"
 #include "engine/base/guard.h"
 #include "tests/simulation/world.h"

@@ -6,7 +6,7 @@
 #include <map>
 #include <vector>
 
-#include "engine/view.h"
+#include "engine/state/view.h"
 
 namespace simulation {
 

@@ -4,7 +4,7 @@
 
 #include "api/http/request.h"
 #include "api/http/response.h"
-#include "engine/engine.h"
+#include "engine/backend/engine.h"
 #include "engine/runtime/runtime.h"
 
 namespace simulation {

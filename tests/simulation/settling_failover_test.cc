@@ -5,8 +5,8 @@
 #include <gmock/gmock.h>
 #include <pthread.h>
 
-#include "api/dispatch/catch_up.h"
 #include "api/dispatch/commit.h"
+#include "api/replica/catch_up.h"
 #include "api/resources/resource_mutation.h"
 #include "api/resources/settling.h"
 #include "projections/all.h"

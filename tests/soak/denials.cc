@@ -4,7 +4,7 @@
 
 #include "engine/base/bytes.h"
 #include "engine/base/status_message.h"
-#include "tests/control_plane/fleet/calls.h"
+#include "tests/control_plane/devices/calls.h"
 #include "tests/control_plane/people/browser.h"
 #include "tests/soak/violation.h"
 

@@ -1,6 +1,6 @@
 #include "tests/soak/faults.h"
 
-#include "tests/control_plane/fleet/calls.h"
+#include "tests/control_plane/devices/calls.h"
 #include "tests/soak/administrator.h"
 #include "tests/soak/violation.h"
 

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "engine/journal.h"
+#include "engine/backend/journal.h"
 
 namespace support {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/journal.h"
+#include "engine/backend/journal.h"
 
 namespace support {
 

@@ -2,8 +2,8 @@
 
 #pragma once
 
-#include "engine/follower.h"
-#include "engine/runtime/checkpoint_writer.h"
+#include "engine/startup/checkpoint_writer.h"
+#include "engine/state/follower.h"
 #include "tests/support/row_builder.h"
 #include "tests/support/toy_fold.h"
 

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "engine/base/mutex.h"
-#include "engine/command.h"
-#include "engine/committer.h"
+#include "engine/write/command.h"
+#include "engine/write/committer.h"
 #include "tests/support/row_builder.h"
 #include "tests/support/toy_fold.h"
 

@@ -10,8 +10,8 @@
 #include "engine/base/bytes.h"
 #include "engine/base/checksum.h"
 #include "engine/base/status_macros.h"
-#include "engine/projection.h"
-#include "engine/view.h"
+#include "engine/state/projection.h"
+#include "engine/state/view.h"
 
 namespace support {
 

@@ -80,13 +80,14 @@ class LintTest(unittest.TestCase):
         self.assertIn("SKIPPED the workflows", output)
 
     def test_exempt_header_is_not_reported_through_a_new_source(self):
-        self.lint({"engine/view.h": FINDING, "engine/new.cc": '#include "engine/view.h"\n'}, 0)
+        self.lint({"engine/state/view.h": FINDING,
+                   "engine/new.cc": '#include "engine/state/view.h"\n'}, 0)
 
     def test_cache_is_shared_by_clones_and_notices_a_changed_header(self):
-        files = {"engine/view.h": "using Handle = int;\n",
-                 "api/new.cc": '#include "engine/view.h"\n\nHandle handle = 0;\n'}
+        files = {"engine/state/view.h": "using Handle = int;\n",
+                 "api/new.cc": '#include "engine/state/view.h"\n\nHandle handle = 0;\n'}
         self.assertIn("0 of them cached", self.lint(files, 0))
         self.assertIn("1 of them cached", self.lint(files, 0))
-        files["engine/view.h"] = "using Handle = int*;\n"
+        files["engine/state/view.h"] = "using Handle = int*;\n"
         self.lint(files, 1)
         self.assertIn("0 of them cached", self.lint(files, 1))

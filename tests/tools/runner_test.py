@@ -63,7 +63,8 @@ class RunnerTest(unittest.TestCase):
         self.assertRegex(self.run_tests("rest", last="2 passed, 0 failed"),
                          r"\nleft out; `\./dev test`.*\n  fast\n")
         self.assertRegex(self.run_tests("all", last="3 passed, 0 failed"),
-                         r"logs\n\nleft out; `\./dev test release`.*\n  every guard, .* deploy")
+                         r"logs\n\nleft out; `\./dev test release`.*\n"
+                         r"  every guard and fault, .* deploy")
         self.assertNotIn("left out", self.run_tests("adds", last="1 passed, 0 failed"))
 
     def test_only_all_and_a_name_run_the_long_tests_and_at_full_size(self):

@@ -2,16 +2,16 @@
 
 #pragma once
 
+#include "engine/backend/engine.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/mutex.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/thread.h"
-#include "engine/coalescer.h"
-#include "engine/committer.h"
-#include "engine/engine.h"
-#include "engine/follower.h"
-#include "engine/view.h"
+#include "engine/read/coalescer.h"
+#include "engine/state/follower.h"
+#include "engine/state/view.h"
+#include "engine/write/committer.h"
 #include "tools/precompiled/product.h"
 
 // strings.cc defines them.

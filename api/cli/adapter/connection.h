@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "api/cli/token_file.h"
+#include "api/cli/core/token_file.h"
 #include "api/common/json.h"
 #include "api/http_client/kept_connection.h"
 #include "engine/base/deadline.h"

@@ -10,7 +10,7 @@
 #include <absl/status/status.h>
 
 #include "api/cli/adapter/run_counts.h"
-#include "api/dispatch/samples.h"
+#include "api/common/samples.h"
 #include "api/http/transport.h"
 
 namespace api::cli::adapter {

@@ -7,7 +7,7 @@
 #include <absl/strings/str_format.h>
 #include <unistd.h>
 
-#include "api/cli/terminal.h"
+#include "api/cli/core/terminal.h"
 
 namespace api::cli::adapter {
 

@@ -9,8 +9,8 @@
 #include <functional>
 
 #include "api/cli/adapter/connection.h"
+#include "engine/backend/lease.h"
 #include "engine/base/mutex.h"
-#include "engine/lease.h"
 
 namespace api::cli::adapter {
 

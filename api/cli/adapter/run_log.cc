@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "api/cli/adapter/run_secrets.h"
-#include "api/cli/flags.h"
-#include "api/cli/terminal.h"
+#include "api/cli/core/flags.h"
+#include "api/cli/core/terminal.h"
 #include "api/common/shortened.h"
 #include "engine/base/text.h"
 #include "schemas/text_mask.h"

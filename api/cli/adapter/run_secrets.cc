@@ -5,8 +5,8 @@
 #include <re2/re2.h>
 #include <unistd.h>
 
+#include "api/cli/core/terminal.h"
 #include "api/cli/resources/resource_client.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/spec_schema/passwords.h"

@@ -17,7 +17,7 @@
 #include "api/cli/adapter/program.h"
 #include "api/cli/adapter/run_secrets.h"
 #include "api/cli/adapter/session.h"
-#include "api/cli/terminal.h"
+#include "api/cli/core/terminal.h"
 #include "api/common/json.h"
 #include "engine/base/deadline.h"
 #include "engine/base/disk.h"

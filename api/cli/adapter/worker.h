@@ -5,7 +5,7 @@
 #include "api/cli/adapter/applied_generations.h"
 #include "api/cli/adapter/settings.h"
 #include "api/cli/adapter/work_queue.h"
-#include "engine/elector.h"
+#include "engine/leader/elector.h"
 
 namespace api::cli::adapter {
 

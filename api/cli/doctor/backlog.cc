@@ -2,8 +2,8 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/cli/core/grants.h"
 #include "api/cli/doctor/checks.h"
-#include "api/cli/grants.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 

@@ -4,14 +4,14 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/cli/core/terminal.h"
 #include "api/cli/doctor/checks.h"
-#include "api/cli/terminal.h"
 #include "api/common/quoting.h"
 #include "api/common/replica_name.h"
 #include "api/common/text_file.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/postgres/inspect.h"
+#include "engine/postgres/admin/inspect.h"
 
 namespace api::cli::doctor {
 namespace {

@@ -5,11 +5,11 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/cli/control/forge_flags.h"
+#include "api/cli/core/report.h"
+#include "api/cli/core/style.h"
+#include "api/cli/core/terminal.h"
 #include "api/cli/doctor/checks.h"
-#include "api/cli/forge_flags.h"
-#include "api/cli/report.h"
-#include "api/cli/style.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"

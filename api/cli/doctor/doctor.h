@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "api/cli/command.h"
+#include "api/cli/core/command.h"
 #include "api/identity/options.h"
 #include "api/policy/proposals/forge_settings.h"
 #include "projections/resources/tenant_scope.h"

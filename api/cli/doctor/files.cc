@@ -2,11 +2,11 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/client.h"
+#include "api/cli/control/local_policy.h"
+#include "api/cli/core/client.h"
 #include "api/cli/doctor/checks.h"
-#include "api/cli/local_policy.h"
 #include "api/common/text_file.h"
-#include "api/control/export/config.h"
+#include "api/control/audit/export/config.h"
 #include "api/policy/unenforced.h"
 #include "engine/base/status_message.h"
 

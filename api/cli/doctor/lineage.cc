@@ -1,10 +1,10 @@
 // Checks the store's id.
 
 #include "api/cli/doctor/checks.h"
-#include "api/cli/store_layout.h"
+#include "api/cli/store/store_layout.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/follower.h"
+#include "engine/state/follower.h"
 
 namespace api::cli::doctor {
 namespace {

@@ -5,9 +5,9 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/client.h"
+#include "api/cli/core/client.h"
+#include "api/cli/core/report.h"
 #include "api/cli/doctor/checks.h"
-#include "api/cli/report.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/http_client/transfer.h"

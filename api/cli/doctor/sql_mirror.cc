@@ -4,11 +4,11 @@
 
 #include "api/cli/doctor/checks.h"
 #include "api/common/text_file.h"
-#include "api/dispatch/cursor.h"
 #include "api/mirror/tables.h"
+#include "api/replica/cursor.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/postgres/foreign_session.h"
+#include "engine/postgres/admin/foreign_session.h"
 
 namespace api::cli::doctor {
 namespace {

@@ -8,17 +8,17 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "api/cli/client.h"
+#include "api/cli/core/client.h"
 #include "api/cli/doctor/checks.h"
-#include "api/cli/store_layout.h"
+#include "api/cli/store/store_layout.h"
 #include "api/common/quoting.h"
-#include "api/control/export/forwarder.h"
+#include "api/control/audit/export/forwarder.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/follower.h"
 #include "engine/sqlite/directory.h"
 #include "engine/sqlite/load.h"
 #include "engine/sqlite/wal_reset.h"
+#include "engine/state/follower.h"
 #include "projections/all.h"
 #include "schemas/streams.h"
 

@@ -3,11 +3,11 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/doctor/checks.h"
+#include "engine/backend/stream_name.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/runtime/checkpoint_store.h"
-#include "engine/runtime/live_rows.h"
-#include "engine/stream_name.h"
+#include "engine/startup/checkpoint_store.h"
+#include "engine/startup/live_rows.h"
 #include "projections/stream_rows.h"
 
 namespace api::cli::doctor {

@@ -4,13 +4,13 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/access/authorization.h"
+#include "api/cli/core/grants.h"
 #include "api/cli/doctor/checks.h"
-#include "api/cli/grants.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
-#include "api/dispatch/authorization.h"
 #include "engine/base/status_message.h"
-#include "engine/follower.h"
+#include "engine/state/follower.h"
 #include "projections/all.h"
 #include "projections/kinds.h"
 

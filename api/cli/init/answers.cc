@@ -8,8 +8,8 @@
 #include <termios.h>
 #include <unistd.h>
 
+#include "api/cli/core/terminal.h"
 #include "api/cli/init/setup.h"
-#include "api/cli/terminal.h"
 #include "api/common/quoting.h"
 #include "api/common/text_file.h"
 #include "api/common/typed_groups.h"

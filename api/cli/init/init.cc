@@ -8,11 +8,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/cli/core/new_files.h"
+#include "api/cli/core/nouns.h"
+#include "api/cli/core/report.h"
+#include "api/cli/core/terminal.h"
 #include "api/cli/init/setup.h"
-#include "api/cli/new_files.h"
-#include "api/cli/nouns.h"
-#include "api/cli/report.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/common/text_file.h"

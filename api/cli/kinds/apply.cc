@@ -4,12 +4,12 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/cli/core/terminal.h"
 #include "api/cli/kinds/commands.h"
 #include "api/cli/kinds/crd.h"
 #include "api/cli/kinds/warnings.h"
 #include "api/cli/resources/differences.h"
 #include "api/cli/resources/documents.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/spec_schema/kind_definition.h"

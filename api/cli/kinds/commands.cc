@@ -2,9 +2,9 @@
 
 #include <iostream>
 
-#include "api/cli/report.h"
+#include "api/cli/core/report.h"
+#include "api/cli/core/terminal.h"
 #include "api/cli/resources/differences.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "engine/base/status_macros.h"

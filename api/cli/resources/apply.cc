@@ -6,7 +6,8 @@
 #include <absl/strings/str_format.h>
 #include <unistd.h>
 
-#include "api/cli/progress.h"
+#include "api/cli/core/progress.h"
+#include "api/cli/core/terminal.h"
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/defaults.h"
 #include "api/cli/resources/differences.h"
@@ -14,7 +15,6 @@
 #include "api/cli/resources/prune.h"
 #include "api/cli/resources/rehearsal.h"
 #include "api/cli/resources/tenant_checks.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "engine/base/guard.h"

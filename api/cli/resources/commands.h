@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "api/cli/command.h"
+#include "api/cli/core/command.h"
 #include "api/cli/resources/targets.h"
 
 namespace api::cli {

@@ -1,7 +1,7 @@
 #include "api/cli/resources/defaults.h"
 
+#include "api/cli/core/terminal.h"
 #include "api/cli/resources/differences.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/spec_schema/unlisted_fields.h"

@@ -5,13 +5,13 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/progress.h"
+#include "api/cli/core/progress.h"
+#include "api/cli/core/terminal.h"
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/deletion_forecast.h"
 #include "api/cli/resources/pause.h"
 #include "api/cli/resources/plan.h"
 #include "api/cli/resources/tenant_checks.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/dispatch/intent.h"
 #include "engine/base/bytes.h"

@@ -4,7 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/terminal.h"
+#include "api/cli/core/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/terminal_text.h"
 #include "api/spec_schema/passwords.h"

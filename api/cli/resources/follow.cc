@@ -4,8 +4,8 @@
 #include <map>
 #include <utility>
 
+#include "api/cli/core/terminal.h"
 #include "api/cli/resources/targets.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"

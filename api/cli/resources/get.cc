@@ -6,12 +6,12 @@
 #include <sstream>
 #include <utility>
 
-#include "api/cli/report.h"
+#include "api/cli/core/report.h"
+#include "api/cli/core/terminal.h"
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/follow.h"
 #include "api/cli/resources/pause.h"
 #include "api/cli/resources/reports.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/utf8.h"

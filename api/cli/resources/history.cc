@@ -2,12 +2,12 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/report.h"
+#include "api/cli/core/report.h"
+#include "api/cli/core/terminal.h"
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/differences.h"
 #include "api/cli/resources/plan.h"
 #include "api/cli/resources/removed.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/common/shortened.h"

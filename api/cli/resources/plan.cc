@@ -4,10 +4,10 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/progress.h"
+#include "api/cli/core/progress.h"
+#include "api/cli/core/terminal.h"
 #include "api/cli/resources/pause.h"
 #include "api/cli/resources/targets.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"

@@ -2,7 +2,7 @@
 
 #include <iostream>
 
-#include "api/cli/terminal.h"
+#include "api/cli/core/terminal.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 

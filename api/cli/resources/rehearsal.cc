@@ -6,11 +6,11 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/report.h"
+#include "api/cli/core/report.h"
+#include "api/cli/core/terminal.h"
 #include "api/cli/resources/deletion_forecast.h"
 #include "api/cli/resources/history.h"
 #include "api/cli/resources/waiting_owner.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "engine/base/guard.h"

@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "api/cli/progress.h"
+#include "api/cli/core/progress.h"
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/defaults.h"
 

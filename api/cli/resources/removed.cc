@@ -4,8 +4,8 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/report.h"
-#include "api/cli/terminal.h"
+#include "api/cli/core/report.h"
+#include "api/cli/core/terminal.h"
 #include "api/common/json_path.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"

@@ -5,7 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/report.h"
+#include "api/cli/core/report.h"
 #include "api/cli/resources/targets.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"

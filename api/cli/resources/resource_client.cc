@@ -5,13 +5,13 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/progress.h"
-#include "api/cli/terminal.h"
-#include "api/cli/token_file.h"
+#include "api/access/authorization.h"
+#include "api/cli/core/progress.h"
+#include "api/cli/core/terminal.h"
+#include "api/cli/core/token_file.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/common/shortened.h"
-#include "api/dispatch/authorization.h"
 #include "api/dispatch/intent.h"
 #include "api/http_client/rate_limit.h"
 #include "engine/base/bytes.h"

@@ -7,10 +7,10 @@
 #include <string>
 #include <vector>
 
-#include "api/cli/client.h"
-#include "api/cli/flags.h"
-#include "api/cli/grants.h"
-#include "api/dispatch/access.h"
+#include "api/access/access.h"
+#include "api/cli/core/client.h"
+#include "api/cli/core/flags.h"
+#include "api/cli/core/grants.h"
 #include "api/http_client/kept_connection.h"
 #include "api/spec_schema/spec_schema.h"
 #include "engine/base/deadline.h"

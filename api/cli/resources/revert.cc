@@ -1,11 +1,11 @@
 // `halo revert`.
 
+#include "api/cli/core/terminal.h"
 #include "api/cli/resources/differences.h"
 #include "api/cli/resources/history.h"
 #include "api/cli/resources/pause.h"
 #include "api/cli/resources/plan.h"
 #include "api/cli/resources/preview.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "engine/base/guard.h"

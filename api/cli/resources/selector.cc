@@ -5,7 +5,7 @@
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
-#include "api/cli/terminal.h"
+#include "api/cli/core/terminal.h"
 #include "api/common/json_path.h"
 
 namespace api::cli::resources {

@@ -7,10 +7,10 @@
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
-#include "api/cli/report.h"
+#include "api/cli/core/report.h"
+#include "api/cli/core/style.h"
+#include "api/cli/core/terminal.h"
 #include "api/cli/resources/selector.h"
-#include "api/cli/style.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "engine/base/guard.h"

@@ -5,7 +5,7 @@
 #include <optional>
 #include <ostream>
 
-#include "api/cli/flags.h"
+#include "api/cli/core/flags.h"
 #include "api/cli/resources/resource_client.h"
 
 namespace api::cli::resources {

@@ -2,9 +2,9 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/access/authorization.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
-#include "api/dispatch/authorization.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"

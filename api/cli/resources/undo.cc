@@ -4,13 +4,13 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/cli/report.h"
+#include "api/cli/core/report.h"
+#include "api/cli/core/terminal.h"
 #include "api/cli/resources/differences.h"
 #include "api/cli/resources/plan.h"
 #include "api/cli/resources/preview.h"
-#include "api/cli/terminal.h"
+#include "api/common/flag.h"
 #include "api/common/json_path.h"
-#include "api/dispatch/flag.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"

@@ -5,9 +5,9 @@
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
+#include "api/cli/core/terminal.h"
 #include "api/cli/resources/history.h"
 #include "api/cli/resources/targets.h"
-#include "api/cli/terminal.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 

@@ -6,16 +6,16 @@
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
-#include "api/cli/progress.h"
+#include "api/cli/core/progress.h"
+#include "api/cli/core/terminal.h"
 #include "api/cli/resources/commands.h"
 #include "api/cli/resources/follow.h"
 #include "api/cli/resources/pause.h"
 #include "api/cli/resources/plan.h"
 #include "api/cli/resources/reports.h"
-#include "api/cli/terminal.h"
+#include "api/common/flag.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
-#include "api/dispatch/flag.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"

@@ -1,7 +1,7 @@
 #include "api/control/audit/capability.h"
 
-#include "api/control/audit.h"
-#include "api/control/expected_head.h"
+#include "api/control/audit/audit.h"
+#include "api/control/audit/expected_head.h"
 #include "engine/base/text.h"
 #include "projections/audit_debts.h"
 #include "schemas/streams.h"

@@ -7,7 +7,7 @@
 #include "api/common/json.h"
 #include "api/http/request.h"
 #include "api/http/response.h"
-#include "engine/budgets.h"
+#include "engine/backend/budgets.h"
 
 namespace api {
 

@@ -3,8 +3,8 @@
 #include "api/control/budgets/service.h"
 #include "api/dispatch/listing.h"
 #include "engine/base/guard.h"
-#include "engine/runtime/ticker.h"
-#include "engine/runtime/trusted_clock.h"
+#include "engine/base/ticker.h"
+#include "engine/compaction/trusted_clock.h"
 
 namespace api {
 namespace {

@@ -30,19 +30,18 @@ BudgetRule ParseBudgetRule(const JsonValue& budget) {
   const auto window = BudgetWindow::Parse(text("window"), text("period"));
   ENGINE_CHECK(window.has_value());
   const JsonArray& alerts = ListAt(budget, "alertAt");
-  BudgetRule rule{
-      .name = text("name"),
-      .scope = text("scope"),
-      .groups = {},
-      .rings = policy::NameSetAt(budget, "rings"),
-      .window = *window,
-      .window_name = text("window"),
-      .period = text("window") == "rolling" ? text("period") : "",
-      .limit = SpendOf(ValueAt(budget, "limitUSD"), ValueAt(budget, "limitTokens")),
-      .is_closed = GUARD_AGAINST(
-          "budgets.zero", IsZeroLimit(budget, "limitUSD") || IsZeroLimit(budget, "limitTokens")),
-      .enforces = text("action") == "enforce",
-      .alerts_json = alerts.empty() ? "[0.8]" : CanonicalJson(alerts)};
+  const bool has_zero_limit = IsZeroLimit(budget, "limitUSD") || IsZeroLimit(budget, "limitTokens");
+  BudgetRule rule{.name = text("name"),
+                  .scope = text("scope"),
+                  .groups = {},
+                  .rings = policy::NameSetAt(budget, "rings"),
+                  .window = *window,
+                  .window_name = text("window"),
+                  .period = text("window") == "rolling" ? text("period") : "",
+                  .limit = SpendOf(ValueAt(budget, "limitUSD"), ValueAt(budget, "limitTokens")),
+                  .is_closed = GUARD_AGAINST("budgets.zero", has_zero_limit),
+                  .enforces = text("action") == "enforce",
+                  .alerts_json = alerts.empty() ? "[0.8]" : CanonicalJson(alerts)};
   for (const JsonValue& alert : alerts) {
     const double share = NumberAt(alert, "");
     rule.first_alert = &alert == &alerts.front() ? share : std::min(rule.first_alert, share);

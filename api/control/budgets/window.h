@@ -4,7 +4,7 @@
 
 #include <optional>
 
-#include "engine/budgets.h"
+#include "engine/backend/budgets.h"
 
 namespace api {
 

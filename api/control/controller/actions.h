@@ -6,7 +6,7 @@
 #pragma once
 
 #include "api/common/json_fields.h"
-#include "engine/documents.h"
+#include "engine/write/documents.h"
 
 namespace api::controller {
 

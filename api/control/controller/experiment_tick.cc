@@ -5,7 +5,7 @@
 #include "api/policy/proposals/markdown.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/runtime/trusted_clock.h"
+#include "engine/compaction/trusted_clock.h"
 
 namespace api::controller {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/runtime/trusted_clock.h"
+#include "engine/compaction/trusted_clock.h"
 
 namespace api::controller {
 

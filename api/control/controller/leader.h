@@ -3,7 +3,7 @@
 #pragma once
 
 #include "api/control/controller/controller.h"
-#include "api/dispatch/leader_job.h"
+#include "api/replica/leader_job.h"
 
 namespace api::controller {
 

@@ -7,8 +7,8 @@
 #include <set>
 
 #include "api/control/controller/seams.h"
-#include "api/dispatch/leader_job.h"
 #include "api/policy/source.h"
+#include "api/replica/leader_job.h"
 
 namespace api::controller {
 

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "api/dispatch/flag.h"
+#include "api/common/flag.h"
 #include "api/policy/proposals/forge_settings.h"
 
 namespace api::proposals {

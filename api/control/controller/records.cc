@@ -1,6 +1,6 @@
 #include "api/control/controller/records.h"
 
-#include "api/control/kill_room.h"
+#include "api/control/kills/kill_room.h"
 #include "projections/documents.h"
 
 namespace api::controller {

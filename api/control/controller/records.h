@@ -6,7 +6,7 @@
 #pragma once
 
 #include "api/control/controller/seams.h"
-#include "engine/documents.h"
+#include "engine/write/documents.h"
 
 namespace api::controller {
 

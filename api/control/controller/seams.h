@@ -7,7 +7,7 @@
 
 #include "api/policy/proposals/pull_request.h"
 #include "engine/base/random.h"
-#include "engine/fenced.h"
+#include "engine/write/fenced.h"
 
 namespace api::evidence {
 class Source;

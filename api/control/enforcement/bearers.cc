@@ -1,12 +1,12 @@
 #include "api/control/enforcement/bearers.h"
 
+#include "api/access/authorization.h"
 #include "api/control/tokens/credential_groups.h"
 #include "api/control/tokens/service.h"
 #include "api/control/tokens/subjects.h"
-#include "api/dispatch/authorization.h"
 #include "api/identity/secrets.h"
 #include "engine/base/guard.h"
-#include "projections/fleet/devices.h"
+#include "projections/devices/devices.h"
 #include "schemas/service_token.h"
 
 namespace api {

@@ -5,8 +5,8 @@
 
 #pragma once
 
+#include "api/control/devices/handlers.h"
 #include "api/control/enforcement/bearers.h"
-#include "api/control/fleet/handlers.h"
 
 namespace api {
 

@@ -3,15 +3,15 @@
 
 #include <variant>
 
+#include "api/access/service_account.h"
 #include "api/common/quoting.h"
 #include "api/control/budgets/service.h"
+#include "api/control/devices/posture.h"
 #include "api/control/enforcement/capability.h"
 #include "api/control/enforcement/proxy_groups.h"
 #include "api/control/enforcement/routes.h"
 #include "api/control/enforcement/variants.h"
-#include "api/control/fleet/posture.h"
 #include "api/control/tokens/credential_groups.h"
-#include "api/dispatch/service_account.h"
 #include "api/identity/bearer.h"
 #include "api/identity/user_id.h"
 #include "api/policy/assign.h"

@@ -5,7 +5,7 @@
 #include "api/common/typed_groups.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
-#include "projections/fleet/devices.h"
+#include "projections/devices/devices.h"
 
 namespace api {
 namespace {

@@ -9,8 +9,8 @@
 #include <atomic>
 #include <memory>
 
+#include "api/common/workers.h"
 #include "api/control/erasure/job.h"
-#include "api/dispatch/workers.h"
 
 namespace api {
 

@@ -7,10 +7,10 @@
 #include "api/control/shared/erasures.h"
 #include "api/dispatch/idempotency.h"
 #include "api/identity/secrets.h"
+#include "engine/backend/budgets.h"
 #include "engine/base/guard.h"
-#include "engine/budgets.h"
-#include "engine/compactor.h"
-#include "engine/runtime/trusted_clock.h"
+#include "engine/compaction/compactor.h"
+#include "engine/compaction/trusted_clock.h"
 #include "projections/people/sessions.h"
 #include "projections/scim/directory.h"
 

@@ -10,7 +10,7 @@
 
 #include "api/control/erasure/removal.h"
 #include "api/dispatch/commit.h"
-#include "api/dispatch/store.h"
+#include "api/replica/store.h"
 
 namespace api {
 

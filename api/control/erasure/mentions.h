@@ -9,7 +9,7 @@
 #include <string>
 
 #include "api/control/erasure/subject.h"
-#include "engine/journal.h"
+#include "engine/backend/journal.h"
 
 namespace api {
 

@@ -2,15 +2,15 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/access/service_account.h"
 #include "api/common/json_fields.h"
 #include "api/common/quoting.h"
 #include "api/control/shared/roles.h"
-#include "api/dispatch/service_account.h"
 #include "api/policy/policy.h"
+#include "engine/backend/stream_name.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
 #include "engine/base/utf8.h"
-#include "engine/stream_name.h"
 #include "schemas/streams.h"
 
 namespace api {

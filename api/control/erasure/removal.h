@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "api/control/erasure/mentions.h"
-#include "engine/fenced.h"
+#include "engine/write/fenced.h"
 
 namespace api {
 

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "api/policy/governance.h"
-#include "engine/command.h"
+#include "engine/write/command.h"
 
 namespace api::governance {
 

@@ -1,7 +1,7 @@
 #include "api/control/kills/capability.h"
 
-#include "api/control/kill.h"
-#include "api/control/signed_routes.h"
+#include "api/control/kills/kill.h"
+#include "api/control/kills/signed_routes.h"
 
 namespace api {
 

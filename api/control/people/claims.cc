@@ -5,8 +5,8 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/access/service_account.h"
 #include "api/common/typed_groups.h"
-#include "api/dispatch/service_account.h"
 #include "api/identity/claim_path.h"
 #include "api/identity/user_id.h"
 #include "api/policy/validate.h"

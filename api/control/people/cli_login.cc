@@ -9,14 +9,14 @@
 #include "api/common/quoting.h"
 #include "api/control/people/routes.h"
 #include "api/dispatch/commit.h"
-#include "api/dispatch/seal.h"
 #include "api/identity/secrets.h"
+#include "api/replica/seal.h"
+#include "engine/backend/key_value.h"
 #include "engine/base/guard.h"
 #include "engine/base/random.h"
 #include "engine/base/reason.h"
 #include "engine/base/sha256.h"
 #include "engine/base/text.h"
-#include "engine/key_value.h"
 
 namespace api {
 namespace {

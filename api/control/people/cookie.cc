@@ -4,7 +4,7 @@
 
 #include "api/common/json_path.h"
 #include "api/identity/base64.h"
-#include "engine/audit_text.h"
+#include "engine/audit/audit_text.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"
 #include "engine/base/text.h"

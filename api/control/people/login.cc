@@ -9,10 +9,10 @@
 #include "api/http/path_prefix.h"
 #include "api/identity/claim_path.h"
 #include "api/identity/secrets.h"
+#include "engine/backend/key_value.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
-#include "engine/key_value.h"
 
 namespace api {
 namespace {

@@ -2,10 +2,10 @@
 #include "api/control/people/routes.h"
 #include "api/identity/bearer.h"
 #include "api/identity/secrets.h"
+#include "engine/backend/key_value.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"
 #include "engine/base/text.h"
-#include "engine/key_value.h"
 
 namespace api {
 namespace {

@@ -11,9 +11,9 @@
 #include "api/http_client/transfer.h"
 #include "api/identity/secrets.h"
 #include "api/identity/user_id.h"
+#include "engine/backend/key_value.h"
 #include "engine/base/guard.h"
 #include "engine/base/reason.h"
-#include "engine/key_value.h"
 
 namespace api {
 namespace {

@@ -5,13 +5,13 @@
 
 #include "api/dispatch/commit.h"
 #include "api/identity/secrets.h"
+#include "engine/backend/key_value.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
-#include "engine/fenced.h"
-#include "engine/key_value.h"
+#include "engine/write/fenced.h"
 #include "projections/documents.h"
 
 namespace api {

@@ -13,8 +13,8 @@
 #include <set>
 #include <string>
 
-#include "api/dispatch/store.h"
 #include "api/policy/policy.h"
+#include "api/replica/store.h"
 #include "engine/base/mutex.h"
 #include "engine/base/thread.h"
 

@@ -12,7 +12,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 #include "engine/base/utf8.h"
-#include "projections/fleet/devices.h"
+#include "projections/devices/devices.h"
 
 namespace api {
 

@@ -5,8 +5,8 @@
 #include "api/control/shared/provisioning.h"
 #include "api/control/shared/roles.h"
 #include "api/dispatch/route.h"
-#include "api/dispatch/store.h"
 #include "api/policy/policy.h"
+#include "api/replica/store.h"
 
 namespace api {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "api/control/audit_page.h"
+#include "api/control/audit/audit_page.h"
 #include "api/control/policy/handlers.h"
 #include "api/control/shared/versions.h"
 #include "api/dispatch/store_response.h"

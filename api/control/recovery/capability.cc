@@ -3,7 +3,7 @@
 #include "api/control/recovery/recoverer.h"
 #include "api/control/recovery/routes.h"
 #include "api/control/shared/parts.h"
-#include "api/dispatch/store_identity.h"
+#include "api/replica/store_identity.h"
 #include "engine/base/status_macros.h"
 #include "projections/all.h"
 

@@ -1,5 +1,5 @@
 // Compares a kept state with the history that the store has now.
-// The lineage says where the two part (engine/lineage.h).
+// The lineage says where the two part (engine/state/lineage.h).
 
 #pragma once
 
@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "api/dispatch/recent.h"
+#include "api/replica/recent.h"
 #include "projections/lineage.h"
 #include "projections/recovery.h"
 

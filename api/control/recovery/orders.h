@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "engine/engine.h"
+#include "engine/backend/engine.h"
 
 namespace api::recovery {
 

@@ -5,7 +5,7 @@
 #include "api/common/json_path.h"
 #include "api/control/governance/advance.h"
 #include "api/control/governance/freeze.h"
-#include "api/control/kill.h"
+#include "api/control/kills/kill.h"
 #include "api/control/recovery/plan_resource.h"
 #include "api/control/recovery/redo.h"
 #include "api/control/recovery/revoked_devices.h"

@@ -4,9 +4,9 @@
 
 #include "api/common/quoting.h"
 #include "api/control/recovery/redo.h"
+#include "engine/backend/stream_name.h"
 #include "engine/base/guard.h"
 #include "engine/base/random.h"
-#include "engine/stream_name.h"
 #include "projections/audit.h"
 #include "projections/kill_list.h"
 

@@ -7,12 +7,12 @@
 #include <absl/strings/str_format.h>
 
 #include "api/control/recovery/audit_facts.h"
-#include "api/dispatch/catch_up.h"
-#include "api/dispatch/store_identity.h"
+#include "api/replica/catch_up.h"
+#include "api/replica/store_identity.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
-#include "engine/history.h"
+#include "engine/state/history.h"
 
 namespace api::recovery {
 namespace {

@@ -12,8 +12,8 @@
 #include "api/control/recovery/redo.h"
 #include "api/control/recovery/restore_hold.h"
 #include "api/dispatch/commit.h"
-#include "api/dispatch/store.h"
-#include "engine/runtime/await.h"
+#include "api/replica/store.h"
+#include "engine/base/await.h"
 
 namespace api::recovery {
 

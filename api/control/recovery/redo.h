@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "api/control/kinds/change.h"
+#include "api/admin/kinds/change.h"
 #include "api/control/shared/provisioning.h"
 #include "projections/recovery.h"
 #include "projections/resources/state.h"

@@ -6,7 +6,7 @@
 #include <functional>
 
 #include "api/control/recovery/orders.h"
-#include "api/dispatch/store.h"
+#include "api/replica/store.h"
 
 namespace api::recovery {
 

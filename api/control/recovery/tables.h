@@ -6,9 +6,9 @@
 #include <array>
 #include <tuple>
 
+#include "projections/devices/devices.h"
+#include "projections/devices/enrollments.h"
 #include "projections/documents.h"
-#include "projections/fleet/devices.h"
-#include "projections/fleet/enrollments.h"
 #include "projections/kinds.h"
 #include "projections/people/credentials.h"
 #include "projections/people/requests.h"

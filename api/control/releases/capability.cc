@@ -5,7 +5,7 @@
 #include "api/control/releases/tracker.h"
 #include "api/dispatch/store_response.h"
 #include "api/policy/policy.h"
-#include "projections/fleet/current_hosts.h"
+#include "projections/devices/current_hosts.h"
 
 namespace api {
 namespace {

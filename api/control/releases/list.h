@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "api/control/releases/ring_state.h"
-#include "projections/fleet/reports.h"
+#include "projections/devices/reports.h"
 
 namespace api::releases {
 

@@ -12,7 +12,7 @@
 
 #include "api/control/releases/artifacts.h"
 #include "api/control/shared/portal.h"
-#include "engine/key_value.h"
+#include "engine/backend/key_value.h"
 
 namespace api::releases {
 

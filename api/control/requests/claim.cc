@@ -1,9 +1,9 @@
 #include "api/control/requests/claim.h"
 
 #include "api/identity/secrets.h"
+#include "engine/backend/key_value.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "engine/key_value.h"
 
 namespace api {
 namespace {

@@ -8,8 +8,8 @@
 
 #include <set>
 
+#include "engine/backend/engine.h"
 #include "engine/base/mutex.h"
-#include "engine/engine.h"
 
 namespace api {
 

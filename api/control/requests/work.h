@@ -3,7 +3,7 @@
 #pragma once
 
 #include "api/policy/proposals/pull_request.h"
-#include "engine/audit_chain.h"
+#include "engine/audit/audit_chain.h"
 
 namespace api {
 

@@ -2,8 +2,8 @@
 
 #include "api/identity/user_id.h"
 #include "engine/base/guard.h"
-#include "projections/fleet/devices.h"
-#include "projections/fleet/enrollments.h"
+#include "projections/devices/devices.h"
+#include "projections/devices/enrollments.h"
 #include "projections/people/effects.h"
 #include "projections/people/requests.h"
 #include "projections/people/sessions.h"

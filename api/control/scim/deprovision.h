@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "engine/command.h"
+#include "engine/write/command.h"
 
 namespace api {
 

@@ -2,7 +2,7 @@
 
 #include "api/control/shared/documents.h"
 #include "api/control/shared/provisioning.h"
-#include "engine/runtime/ticker.h"
+#include "engine/base/ticker.h"
 
 namespace api {
 namespace {

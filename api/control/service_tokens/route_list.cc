@@ -1,7 +1,7 @@
 #include "api/control/service_tokens/route_list.h"
 
+#include "api/access/authorization.h"
 #include "api/control/service_tokens/gate.h"
-#include "api/dispatch/authorization.h"
 
 namespace api {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "api/access/service_account.h"
 #include "api/common/json_path.h"
-#include "api/dispatch/service_account.h"
 #include "api/identity/secrets.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"

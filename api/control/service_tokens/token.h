@@ -12,7 +12,7 @@
 
 #include "api/common/json_fields.h"
 #include "api/identity/grant.h"
-#include "engine/view.h"
+#include "engine/state/view.h"
 
 namespace api {
 

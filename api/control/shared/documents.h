@@ -4,9 +4,9 @@
 #pragma once
 
 #include "api/dispatch/commit.h"
-#include "api/dispatch/store.h"
-#include "engine/documents.h"
-#include "engine/fenced.h"
+#include "api/replica/store.h"
+#include "engine/write/documents.h"
+#include "engine/write/fenced.h"
 
 namespace api {
 

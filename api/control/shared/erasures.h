@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/documents.h"
-#include "engine/view.h"
+#include "engine/state/view.h"
+#include "engine/write/documents.h"
 
 namespace api {
 

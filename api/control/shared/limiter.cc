@@ -1,9 +1,9 @@
 #include "api/control/shared/limiter.h"
 
+#include "engine/backend/key_value.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
-#include "engine/key_value.h"
 
 namespace api {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "engine/command.h"
-#include "engine/documents.h"
+#include "engine/write/command.h"
+#include "engine/write/documents.h"
 
 namespace api {
 

@@ -11,8 +11,8 @@
 #include <string>
 #include <tuple>
 
-#include "engine/committer.h"
-#include "engine/runtime/ticker.h"
+#include "engine/base/ticker.h"
+#include "engine/write/committer.h"
 
 namespace api {
 

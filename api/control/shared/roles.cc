@@ -1,8 +1,8 @@
 #include "api/control/shared/roles.h"
 
+#include "api/access/csrf.h"
 #include "api/common/quoting.h"
 #include "api/dispatch/commit.h"
-#include "api/dispatch/csrf.h"
 #include "api/policy/assign.h"
 #include "engine/base/guard.h"
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "api/access/authorization.h"
 #include "api/control/shared/refusals.h"
-#include "api/dispatch/authorization.h"
 #include "api/dispatch/counter.h"
 
 namespace api {

@@ -9,10 +9,10 @@
 #include "api/identity/secrets.h"
 #include "api/policy/assign.h"
 #include "api/policy/fields.h"
+#include "engine/backend/key_value.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
-#include "engine/key_value.h"
 #include "projections/people/credentials.h"
 
 namespace api {

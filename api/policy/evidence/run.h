@@ -9,7 +9,7 @@
 #include <absl/status/statusor.h>
 
 #include "api/policy/policy.h"
-#include "engine/view.h"
+#include "engine/state/view.h"
 
 namespace api::evidence {
 

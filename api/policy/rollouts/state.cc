@@ -3,8 +3,8 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json_fields.h"
-#include "engine/audit_chain.h"
-#include "engine/audit_text.h"
+#include "engine/audit/audit_chain.h"
+#include "engine/audit/audit_text.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/documents.h"

@@ -12,7 +12,7 @@
 
 #include "api/common/json.h"
 #include "api/policy/rollouts/rollout.h"
-#include "engine/view.h"
+#include "engine/state/view.h"
 
 namespace api::rollouts {
 

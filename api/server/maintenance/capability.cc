@@ -1,7 +1,7 @@
 #include "api/server/maintenance/capability.h"
 
 #include "api/dispatch/commit.h"
-#include "api/dispatch/leader_job.h"
+#include "api/replica/leader_job.h"
 #include "api/server/maintenance/compaction_lag.h"
 #include "api/server/maintenance/order_time.h"
 #include "engine/runtime/checkpoint_monitor.h"

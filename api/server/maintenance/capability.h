@@ -4,7 +4,7 @@
 #pragma once
 
 #include "api/dispatch/host.h"
-#include "engine/runtime/compaction.h"
+#include "engine/compaction/compaction.h"
 #include "schemas/streams.h"
 
 namespace api {

@@ -1,7 +1,7 @@
 #include "api/server/maintenance/compaction_lag.h"
 
+#include "engine/backend/stream_name.h"
 #include "engine/base/status_macros.h"
-#include "engine/stream_name.h"
 
 namespace api {
 namespace {

@@ -3,9 +3,9 @@
 
 #pragma once
 
-#include "api/dispatch/samples.h"
-#include "engine/runtime/retention_record.h"
-#include "engine/runtime/ticker.h"
+#include "api/common/samples.h"
+#include "engine/base/ticker.h"
+#include "engine/compaction/retention_record.h"
 
 namespace api {
 

@@ -8,9 +8,9 @@
 #include <optional>
 
 #include "engine/base/deadline.h"
-#include "engine/clock_skew.h"
-#include "engine/follower.h"
-#include "engine/runtime/ticker.h"
+#include "engine/base/ticker.h"
+#include "engine/leader/clock_skew.h"
+#include "engine/state/follower.h"
 
 namespace api {
 

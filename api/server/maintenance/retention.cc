@@ -4,7 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/dispatch/leader_job.h"
+#include "api/replica/leader_job.h"
 #include "api/server/maintenance/retention_sweep.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "api/control/export/capability.h"
+#include "api/control/audit/export/capability.h"
 #include "api/dispatch/host.h"
 #include "api/server/maintenance/retention_options.h"
 

@@ -8,15 +8,15 @@
 
 #include <absl/strings/str_format.h>
 
-#include "api/control/expected_head.h"
-#include "api/control/export/chain.h"
-#include "api/control/export/forwarder.h"
+#include "api/control/audit/expected_head.h"
+#include "api/control/audit/export/chain.h"
+#include "api/control/audit/export/forwarder.h"
 #include "api/dispatch/commit.h"
 #include "api/server/maintenance/retention_sweep.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
-#include "engine/compactor.h"
-#include "engine/runtime/trusted_clock.h"
+#include "engine/compaction/compactor.h"
+#include "engine/compaction/trusted_clock.h"
 #include "projections/audit.h"
 
 namespace api {

@@ -6,9 +6,9 @@
 
 #include "api/dispatch/commit.h"
 #include "engine/base/guard.h"
-#include "engine/runtime/trusted_clock.h"
-#include "projections/fleet/devices.h"
-#include "projections/fleet/reports.h"
+#include "engine/compaction/trusted_clock.h"
+#include "projections/devices/devices.h"
+#include "projections/devices/reports.h"
 #include "projections/people/requests.h"
 #include "projections/recovery.h"
 #include "projections/removals.h"

@@ -9,8 +9,8 @@
 #include <functional>
 #include <span>
 
-#include "api/dispatch/samples.h"
-#include "api/dispatch/store.h"
+#include "api/common/samples.h"
+#include "api/replica/store.h"
 #include "api/server/maintenance/retention_options.h"
 #include "projections/audit_cut.h"
 

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "engine/audit_chain.h"
+#include "engine/audit/audit_chain.h"
 #include "engine/base/thread.h"
 #include "schemas/streams.h"
 #include "tests/api/cases/suites.h"

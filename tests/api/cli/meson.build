@@ -1,3 +1,3 @@
-cases += files('cli_test.cc', 'follow_test.cc', 'mask_test.cc', 'stream_sizes_test.cc',
-               'terminal_test.cc', 'trim_test.cc')
+cases += files('core/terminal_test.cc', 'store/cli_test.cc', 'store/follow_test.cc',
+               'store/mask_test.cc', 'store/stream_sizes_test.cc', 'store/trim_test.cc')
 needs += [engine_support_dep, cli_dep, memory_dep]

@@ -10,9 +10,9 @@
 #include "engine/base/reason.h"
 #include "projections/kill_list.h"
 #include "schemas/codec.h"
-#include "tests/api/dispatch/hooked_engine.h"
 #include "tests/api/dispatch/operators.h"
 #include "tests/api/dispatch/test_routes.h"
+#include "tests/api/replica/hooked_engine.h"
 #include "tests/support/poll.h"
 #include "tests/support/row_builder.h"
 

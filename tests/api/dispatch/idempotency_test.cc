@@ -11,7 +11,7 @@
 #include "api/dispatch/answer_compression.h"
 #include "engine/base/bytes.h"
 #include "engine/base/sha256.h"
-#include "tests/api/dispatch/hooked_engine.h"
+#include "tests/api/replica/hooked_engine.h"
 
 namespace api {
 namespace {

@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-#include "api/dispatch/admission.h"
+#include "api/access/admission.h"
 #include "tests/support/status_matchers.h"
 
 namespace dispatch_test {

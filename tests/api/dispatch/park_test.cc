@@ -2,13 +2,13 @@
 
 #include <gmock/gmock.h>
 
-#include "api/dispatch/cursor.h"
 #include "api/http/problem.h"
+#include "api/replica/cursor.h"
 #include "schemas/codec.h"
 #include "schemas/killswitch_generated.h"
-#include "tests/api/dispatch/hooked_engine.h"
 #include "tests/api/dispatch/operators.h"
 #include "tests/api/dispatch/test_routes.h"
+#include "tests/api/replica/hooked_engine.h"
 #include "tests/support/poll.h"
 #include "tests/support/row_builder.h"
 

@@ -3,9 +3,9 @@
 #include <gmock/gmock.h>
 
 #include "api/http/problem.h"
-#include "tests/api/dispatch/hooked_engine.h"
 #include "tests/api/dispatch/operators.h"
 #include "tests/api/dispatch/test_routes.h"
+#include "tests/api/replica/hooked_engine.h"
 
 namespace api {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "engine/compactor.h"
+#include "engine/compaction/compactor.h"
 #include "tests/api/feed/feed_fixture.h"
 #include "tests/support/seeded_random.h"
 

@@ -17,7 +17,7 @@
 #include "projections/registry.h"
 #include "projections/resources/state.h"
 #include "schemas/killswitch_generated.h"
-#include "tests/api/dispatch/hooked_engine.h"
+#include "tests/api/replica/hooked_engine.h"
 #include "tests/support/poll.h"
 #include "tests/support/row_builder.h"
 

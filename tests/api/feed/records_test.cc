@@ -4,7 +4,7 @@
 
 #include "api/feed/handlers.h"
 #include "api/http/problem.h"
-#include "engine/compactor.h"
+#include "engine/compaction/compactor.h"
 #include "tests/api/dispatch/operators.h"
 #include "tests/api/feed/feed_fixture.h"
 

@@ -4,7 +4,7 @@
 
 #include <gmock/gmock.h>
 
-#include "api/dispatch/visibility.h"
+#include "api/access/visibility.h"
 #include "tests/api/feed/feed_fixture.h"
 
 namespace api {

@@ -7,7 +7,7 @@
 
 #include "api/common/json.h"
 #include "engine/base/thread.h"
-#include "engine/compactor.h"
+#include "engine/compaction/compactor.h"
 #include "tests/api/feed/feed_fixture.h"
 #include "tests/support/seeded_random.h"
 

@@ -5,7 +5,7 @@
 #include "api/common/json.h"
 #include "api/server/server.h"
 #include "engine/base/thread.h"
-#include "engine/compactor.h"
+#include "engine/compaction/compactor.h"
 #include "tests/api/feed/feed_fixture.h"
 #include "tests/api/http/raw_client.h"
 #include "tests/support/http_client.h"

@@ -1,4 +1,4 @@
-#include "api/dispatch/flag.h"
+#include "api/common/flag.h"
 
 #include <gtest/gtest.h>
 

@@ -11,7 +11,7 @@
 #include "api/spec_schema/yaml.h"
 #include "engine/memory/memory.h"
 #include "schemas/streams.h"
-#include "tests/api/dispatch/hooked_engine.h"
+#include "tests/api/replica/hooked_engine.h"
 #include "tests/support/openapi.h"
 #include "tests/support/status_matchers.h"
 

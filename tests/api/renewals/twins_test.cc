@@ -10,7 +10,7 @@
 #include "api/dispatch/idempotency.h"
 #include "api/server/server.h"
 #include "engine/base/sha256.h"
-#include "engine/compactor.h"
+#include "engine/compaction/compactor.h"
 #include "engine/memory/memory.h"
 #include "projections/statuses/renewal.h"
 #include "tests/api/feed/feed_fixture.h"

@@ -5,7 +5,7 @@
 #include "api/resources/list_params.h"
 #include "api/resources/problems.h"
 #include "api/resources/spec_check.h"
-#include "tests/api/dispatch/hooked_engine.h"
+#include "tests/api/replica/hooked_engine.h"
 
 namespace api {
 namespace {

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "api/resources/removed.h"
-#include "engine/compactor.h"
+#include "engine/compaction/compactor.h"
 #include "engine/memory/memory.h"
 #include "schemas/streams.h"
 #include "tests/support/hooked_journal.h"

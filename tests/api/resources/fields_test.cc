@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "tests/api/dispatch/hooked_engine.h"
+#include "tests/api/replica/hooked_engine.h"
 
 namespace api {
 namespace {

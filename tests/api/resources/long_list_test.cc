@@ -12,10 +12,10 @@
 
 #include <gmock/gmock.h>
 
-#include "api/control/kill.h"
+#include "api/control/kills/kill.h"
 #include "api/resources/kind_routes.h"
-#include "tests/api/dispatch/hooked_engine.h"
 #include "tests/api/dispatch/operators.h"
+#include "tests/api/replica/hooked_engine.h"
 
 namespace api {
 namespace {

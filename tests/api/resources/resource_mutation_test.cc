@@ -9,7 +9,7 @@
 #include <gtest/gtest.h>
 
 #include "api/resources/spec_check.h"
-#include "tests/api/dispatch/hooked_engine.h"
+#include "tests/api/replica/hooked_engine.h"
 #include "tests/projections/resources/store.h"
 
 namespace api {

@@ -13,8 +13,8 @@
 #include <gmock/gmock.h>
 
 #include "api/resources/kind_routes.h"
-#include "tests/api/dispatch/hooked_engine.h"
 #include "tests/api/dispatch/operators.h"
+#include "tests/api/replica/hooked_engine.h"
 #include "tests/support/poll.h"
 
 namespace api {

@@ -2,12 +2,12 @@
 
 #include <gmock/gmock.h>
 
-#include "api/control/audit_page.h"
-#include "api/control/export/chain.h"
+#include "api/control/audit/audit_page.h"
+#include "api/control/audit/export/chain.h"
 #include "api/server/server.h"
-#include "engine/runtime/checkpoint_store.h"
+#include "engine/startup/checkpoint_store.h"
 #include "projections/audit.h"
-#include "tests/api/dispatch/hooked_engine.h"
+#include "tests/api/replica/hooked_engine.h"
 #include "tests/support/http_client.h"
 #include "tests/support/poll.h"
 #include "tests/support/private_directory.h"

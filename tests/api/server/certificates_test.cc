@@ -9,7 +9,7 @@
 #include <openssl/ssl.h>
 
 #include "api/server/server.h"
-#include "tests/api/dispatch/hooked_engine.h"
+#include "tests/api/replica/hooked_engine.h"
 #include "tests/support/certificate.h"
 #include "tests/support/logs.h"
 #include "tests/support/poll.h"

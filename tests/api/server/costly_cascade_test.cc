@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "api/server/server.h"
-#include "tests/api/dispatch/hooked_engine.h"
+#include "tests/api/replica/hooked_engine.h"
 #include "tests/support/poll.h"
 
 namespace api {

@@ -7,7 +7,7 @@
 #include <gmock/gmock.h>
 
 #include "api/server/server.h"
-#include "tests/api/dispatch/hooked_engine.h"
+#include "tests/api/replica/hooked_engine.h"
 #include "tests/support/key_server.h"
 #include "tests/support/logs.h"
 #include "tests/support/paths.h"

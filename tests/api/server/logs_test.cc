@@ -3,14 +3,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "api/dispatch/leader_job.h"
+#include "api/replica/leader_job.h"
 #include "api/server/access_log.h"
 #include "api/server/async_log.h"
 #include "api/server/maintenance/capability.h"
 #include "api/server/metrics.h"
 #include "engine/base/logging.h"
 #include "engine/memory/memory.h"
-#include "tests/api/dispatch/hooked_engine.h"
+#include "tests/api/replica/hooked_engine.h"
 #include "tests/support/clocks.h"
 #include "tests/support/poll.h"
 #include "tests/support/row_builder.h"

@@ -9,7 +9,7 @@
 #include "api/server/server.h"
 #include "engine/memory/memory.h"
 #include "schemas/streams.h"
-#include "tests/api/dispatch/hooked_engine.h"
+#include "tests/api/replica/hooked_engine.h"
 #include "tests/support/exposition.h"
 #include "tests/support/paths.h"
 #include "tests/support/status_matchers.h"

@@ -9,7 +9,7 @@
 #include <gmock/gmock.h>
 
 #include "api/dispatch/pending_writes.h"
-#include "tests/api/dispatch/hooked_engine.h"
+#include "tests/api/replica/hooked_engine.h"
 #include "tests/support/exposition.h"
 #include "tests/support/http_client.h"
 #include "tests/support/logs.h"

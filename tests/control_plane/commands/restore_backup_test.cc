@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "tests/control_plane/commands/fixture.h"
-#include "tests/control_plane/fleet/calls.h"
+#include "tests/control_plane/devices/calls.h"
 
 namespace plane {
 namespace {

@@ -1,7 +1,7 @@
 // `halo store`, `halo recover save` and `--recover-from`.
 
 #include "tests/control_plane/commands/fixture.h"
-#include "tests/control_plane/fleet/calls.h"
+#include "tests/control_plane/devices/calls.h"
 
 namespace plane {
 namespace {

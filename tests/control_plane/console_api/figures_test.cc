@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "engine/commit_times.h"
+#include "engine/base/commit_times.h"
 #include "tests/control_plane/console_api/fixture.h"
 
 namespace plane {

@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "tests/control_plane/fleet/calls.h"
+#include "tests/control_plane/devices/calls.h"
 
 namespace plane {
 

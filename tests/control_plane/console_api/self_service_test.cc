@@ -122,7 +122,7 @@ TEST_P(SelfServiceTest, TheConsoleWorksWithoutAPolicyDirectory) {
 
 TEST_P(SelfServiceTest, EachFileIsServedAsItIsAndRevalidated) {
   Start();
-  const std::string root = HALO_SOURCE_ROOT "/api/control/console/web";
+  const std::string root = HALO_SOURCE_ROOT "/api/console/web";
   const std::map<std::string, std::string> types = {{".html", "text/html"},
                                                     {".js", "text/javascript"},
                                                     {".css", "text/css"},

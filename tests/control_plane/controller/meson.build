@@ -4,4 +4,4 @@ cases += files('clickhouse.cc', 'documents.cc', 'site.cc', '../export/receiver.c
                'known_results_test.cc', 'leader_test.cc', 'outbox_test.cc', 'rollouts_test.cc',
                'notices_test.cc', 'runs_test.cc', 'simulation_test.cc', 'statistics_test.cc',
                'exposure_test.cc', 'verdicts_test.cc')
-needs += [control_dep, file_dep, memory_dep]
+needs += [control_dep, engine_sqlite_dep, memory_dep]

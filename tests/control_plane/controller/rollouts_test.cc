@@ -7,7 +7,7 @@
 #include "api/control/controller/records.h"
 #include "api/policy/rollouts/state.h"
 #include "engine/base/bytes.h"
-#include "engine/file/backend.h"
+#include "engine/sqlite/backend.h"
 #include "projections/all.h"
 #include "schemas/streams.h"
 #include "tests/control_plane/controller/site.h"

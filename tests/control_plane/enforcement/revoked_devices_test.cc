@@ -4,7 +4,7 @@
 #include <atomic>
 #include <future>
 
-#include "tests/control_plane/fleet/calls.h"
+#include "tests/control_plane/devices/calls.h"
 
 namespace plane {
 namespace {

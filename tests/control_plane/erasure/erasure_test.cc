@@ -3,7 +3,7 @@
 #include <filesystem>
 
 #include "engine/base/bytes.h"
-#include "engine/file/backend.h"
+#include "engine/sqlite/backend.h"
 #include "tests/control_plane/clocks.h"
 #include "tests/control_plane/erasure/fixture.h"
 #include "tests/control_plane/scim/calls.h"

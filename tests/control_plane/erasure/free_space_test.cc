@@ -1,7 +1,7 @@
 // Engine::ClearFreeSpace on a file from which rows were deleted without `secure_delete`.
 
 #include "engine/base/disk.h"
-#include "engine/file/backend.h"
+#include "engine/sqlite/backend.h"
 #include "schemas/streams.h"
 #include "tests/control_plane/erasure/fixture.h"
 

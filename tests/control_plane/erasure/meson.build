@@ -1,3 +1,3 @@
 cases += files('erasure_test.cc', 'fixture.cc', 'free_space_test.cc', 'orders_test.cc',
                'subject_test.cc', '../requests/forge.cc')
-needs += [file_dep]
+needs += [engine_sqlite_dep]

@@ -1,4 +1,4 @@
-#include "api/control/export/config.h"
+#include "api/control/audit/export/config.h"
 
 #include "tests/control_plane/export/fixture.h"
 

@@ -1,4 +1,4 @@
-#include "api/control/export/delivery.h"
+#include "api/control/audit/export/delivery.h"
 #include "api/http_client/webhook_signature.h"
 #include "tests/control_plane/plane.h"
 

@@ -1,6 +1,6 @@
 #include <sstream>
 
-#include "api/control/export/signed_head.h"
+#include "api/control/audit/export/signed_head.h"
 #include "tests/control_plane/export/fixture.h"
 
 namespace plane {

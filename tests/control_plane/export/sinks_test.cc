@@ -1,6 +1,6 @@
-#include "api/control/export/chain.h"
+#include "api/control/audit/export/chain.h"
 #include "api/http_client/uplink.h"
-#include "engine/file/backend.h"
+#include "engine/sqlite/backend.h"
 #include "projections/all.h"
 #include "tests/control_plane/export/fixture.h"
 

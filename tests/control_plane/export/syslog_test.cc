@@ -3,7 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/text_file.h"
-#include "api/control/export/delivery.h"
+#include "api/control/audit/export/delivery.h"
 #include "tests/control_plane/export/fixture.h"
 #include "tests/control_plane/export/relay.h"
 #include "tests/support/logs.h"

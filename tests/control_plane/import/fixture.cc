@@ -6,9 +6,9 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/text_file.h"
-#include "engine/audit_chain.h"
-#include "engine/file/backend.h"
+#include "engine/audit/audit_chain.h"
 #include "engine/postgres/postgres.h"
+#include "engine/sqlite/backend.h"
 #include "schemas/streams.h"
 
 namespace plane {

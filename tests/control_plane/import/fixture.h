@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "engine/engine.h"
+#include "engine/backend/engine.h"
 #include "tests/control_plane/plane.h"
 
 namespace plane {

@@ -4,8 +4,8 @@
 
 #include "api/common/text_file.h"
 #include "api/control/people/cookie.h"
+#include "engine/backend/budgets.h"
 #include "engine/base/bytes.h"
-#include "engine/budgets.h"
 #include "tests/control_plane/import/fixture.h"
 
 namespace plane {

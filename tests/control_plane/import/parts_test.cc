@@ -4,7 +4,7 @@
 #include "api/control/controller/actions.h"
 #include "api/import/halos.h"
 #include "api/import/lines.h"
-#include "engine/postgres/loader.h"
+#include "engine/postgres/admin/loader.h"
 #include "schemas/streams.h"
 #include "tests/control_plane/import/fixture.h"
 

@@ -3,9 +3,9 @@
 #include <filesystem>
 #include <fstream>
 
-#include "engine/budgets.h"
-#include "engine/compactor.h"
-#include "engine/file/backend.h"
+#include "engine/backend/budgets.h"
+#include "engine/compaction/compactor.h"
+#include "engine/sqlite/backend.h"
 #include "engine/sqlite/connection.h"
 #include "schemas/streams.h"
 #include "tests/control_plane/import/fixture.h"

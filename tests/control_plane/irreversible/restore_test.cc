@@ -2,7 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "tests/control_plane/fleet/calls.h"
+#include "tests/control_plane/devices/calls.h"
 #include "tests/control_plane/lost/lost_plane.h"
 #include "tests/control_plane/scim/calls.h"
 

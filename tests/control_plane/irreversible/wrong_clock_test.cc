@@ -6,7 +6,7 @@
 
 #include "tests/control_plane/budgets/fixture.h"
 #include "tests/control_plane/clocks.h"
-#include "tests/control_plane/fleet/calls.h"
+#include "tests/control_plane/devices/calls.h"
 #include "tests/control_plane/scim/calls.h"
 #include "tests/support/exposition.h"
 

@@ -1,11 +1,11 @@
 // These tests check what a change of a kind conflicts with, on a store in this process.
 
-#include "api/control/kinds/change.h"
+#include "api/admin/kinds/change.h"
 
 #include "api/dispatch/commit.h"
 #include "api/resources/resource_mutation.h"
 #include "api/spec_schema/kind_definition.h"
-#include "tests/api/dispatch/hooked_engine.h"
+#include "tests/api/replica/hooked_engine.h"
 #include "tests/control_plane/kinds/fixture.h"
 
 namespace plane::kind_cases {

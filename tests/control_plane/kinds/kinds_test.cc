@@ -2,7 +2,7 @@
 
 #include <future>
 
-#include "api/control/kinds/capability.h"
+#include "api/admin/kinds/capability.h"
 #include "tests/control_plane/kinds/fixture.h"
 
 namespace plane::kind_cases {

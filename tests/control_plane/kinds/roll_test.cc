@@ -1,6 +1,6 @@
 // These tests run replicas whose configuration files have different kinds.
 
-#include "api/control/kinds/peers.h"
+#include "api/admin/kinds/peers.h"
 #include "tests/control_plane/kinds/fixture.h"
 #include "tests/support/session.h"
 

@@ -3,8 +3,8 @@
 #include "api/control/recovery/restore_hold.h"
 
 #include "api/control/recovery/orders.h"
-#include "api/dispatch/cache_folder.h"
-#include "api/dispatch/hold_state.h"
+#include "api/replica/cache_folder.h"
+#include "api/replica/hold_state.h"
 #include "tests/control_plane/lost/restore_plane.h"
 
 namespace plane {

@@ -2,7 +2,7 @@
 
 #include "api/common/quoting.h"
 #include "api/http/transport.h"
-#include "tests/control_plane/fleet/calls.h"
+#include "tests/control_plane/devices/calls.h"
 #include "tests/control_plane/people/browser.h"
 #include "tests/control_plane/scim/calls.h"
 #include "tests/support/seeded_random.h"

@@ -1,6 +1,6 @@
 // The routes about a user work whatever her id is, and however many groups she has.
 
-#include "tests/control_plane/fleet/calls.h"
+#include "tests/control_plane/devices/calls.h"
 #include "tests/control_plane/scim/fixture.h"
 
 namespace plane {

@@ -1,9 +1,9 @@
-#include "api/control/fleet/launchers.h"
+#include "api/control/devices/launchers.h"
 
 #include <gmock/gmock.h>
 
 #include "api/common/quoting.h"
-#include "api/control/fleet/agent_config.h"
+#include "api/control/devices/agent_config.h"
 
 namespace api {
 namespace {

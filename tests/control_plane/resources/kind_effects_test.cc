@@ -1,8 +1,8 @@
 // These tests check what `halo kinds apply` says about the stored resources of a kind.
 
+#include "api/admin/kinds/effects.h"
 #include "api/cli/kinds/warnings.h"
 #include "api/common/quoting.h"
-#include "api/control/kinds/effects.h"
 #include "projections/resources/settle_forecast.h"
 #include "tests/control_plane/resources/fixture.h"
 

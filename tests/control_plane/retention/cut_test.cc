@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "api/control/export/signed_head.h"
+#include "api/control/audit/export/signed_head.h"
 #include "projections/all.h"
 #include "projections/point_in_time.h"
 #include "tests/control_plane/retention/fixture.h"

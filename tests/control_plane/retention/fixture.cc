@@ -1,14 +1,14 @@
 #include "tests/control_plane/retention/fixture.h"
 
-#include "api/control/expected_head.h"
+#include "api/control/audit/expected_head.h"
 #include "api/identity/secrets.h"
-#include "engine/compactor.h"
-#include "engine/file/backend.h"
+#include "engine/compaction/compactor.h"
+#include "engine/compaction/trusted_clock.h"
 #include "engine/postgres/postgres.h"
-#include "engine/runtime/trusted_clock.h"
+#include "engine/sqlite/backend.h"
 #include "projections/all.h"
-#include "projections/fleet/devices.h"
-#include "projections/fleet/reports.h"
+#include "projections/devices/devices.h"
+#include "projections/devices/reports.h"
 
 namespace plane {
 namespace {

@@ -1,4 +1,4 @@
 cases += files('signed_entries_test.cc',
                'cut_test.cc', 'fixture.cc', 'served_test.cc', 'sweep_test.cc',
                '../export/receiver.cc')
-needs += [engine_postgres_dep, file_dep, server_dep]
+needs += [engine_postgres_dep, engine_sqlite_dep, server_dep]

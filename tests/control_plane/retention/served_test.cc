@@ -2,8 +2,8 @@
 
 #include "api/identity/ed25519.h"
 #include "tests/control_plane/clocks.h"
+#include "tests/control_plane/devices/calls.h"
 #include "tests/control_plane/export/receiver.h"
-#include "tests/control_plane/fleet/calls.h"
 #include "tests/control_plane/retention/fixture.h"
 #include "tests/support/exposition.h"
 #include "tests/support/logs.h"

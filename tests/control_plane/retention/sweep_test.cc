@@ -1,11 +1,11 @@
 // The removal of devices, reports and requests.
 
-#include "api/control/fleet/handlers.h"
-#include "api/control/fleet/sighting_writer.h"
-#include "engine/compactor.h"
+#include "api/control/devices/handlers.h"
+#include "api/control/devices/sighting_writer.h"
+#include "engine/compaction/compactor.h"
 #include "projections/all.h"
-#include "projections/fleet/reports.h"
-#include "projections/fleet/sightings.h"
+#include "projections/devices/reports.h"
+#include "projections/devices/sightings.h"
 #include "projections/people/effects.h"
 #include "projections/people/requests.h"
 #include "projections/removals.h"

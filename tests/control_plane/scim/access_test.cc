@@ -1,8 +1,8 @@
 #include <cstring>
 #include <future>
 
-#include "tests/control_plane/fleet/calls.h"
-#include "tests/control_plane/kill/client.h"
+#include "tests/control_plane/devices/calls.h"
+#include "tests/control_plane/kills/client.h"
 #include "tests/control_plane/people/browser.h"
 #include "tests/control_plane/scim/fixture.h"
 

@@ -5,7 +5,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/quoting.h"
-#include "engine/audit_cover.h"
+#include "engine/audit/audit_cover.h"
 #include "tests/control_plane/scim/calls.h"
 
 namespace plane {

@@ -2,9 +2,9 @@
 
 #include <set>
 
+#include "api/access/service_account.h"
 #include "api/common/json_path.h"
 #include "api/control/people/claims.h"
-#include "api/dispatch/service_account.h"
 #include "engine/base/bytes.h"
 #include "tests/control_plane/service_tokens/fixture.h"
 #include "tests/support/key_server.h"

@@ -1,7 +1,7 @@
 #include <csignal>
 
 #include "api/shadow/postgres_store.h"
-#include "engine/postgres/sql_pool.h"
+#include "engine/postgres/admin/sql_pool.h"
 #include "tests/control_plane/shadow/fixture.h"
 #include "tests/support/fault_proxy.h"
 #include "tests/support/postgres.h"

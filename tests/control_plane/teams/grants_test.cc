@@ -2,8 +2,8 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/access/authorization.h"
 #include "api/control/service_tokens/token.h"
-#include "api/dispatch/authorization.h"
 #include "api/resources/undo_quota.h"
 #include "tests/api/http/raw_client.h"
 #include "tests/control_plane/service_tokens/fixture.h"

@@ -6,7 +6,7 @@
 #include "api/identity/base64.h"
 #include "api/identity/ed25519.h"
 #include "api/identity/secrets.h"
-#include "engine/audit_cover.h"
+#include "engine/audit/audit_cover.h"
 
 namespace plane {
 namespace {

@@ -7,8 +7,8 @@
 #include "api/common/quoting.h"
 #include "engine/base/bytes.h"
 #include "engine/base/text.h"
-#include "engine/compactor.h"
-#include "engine/file/backend.h"
+#include "engine/compaction/compactor.h"
+#include "engine/sqlite/backend.h"
 #include "schemas/streams.h"
 
 namespace undo_cases {

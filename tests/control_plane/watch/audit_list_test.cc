@@ -1,7 +1,7 @@
 // `halo audit list`, and the parameters `verb` and `about` that it sends.
 
-#include "engine/audit_chain.h"
-#include "engine/file/backend.h"
+#include "engine/audit/audit_chain.h"
+#include "engine/sqlite/backend.h"
 #include "schemas/streams.h"
 #include "tests/control_plane/watch/fixture.h"
 #include "tests/support/row_builder.h"

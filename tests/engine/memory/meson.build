@@ -1,1 +1,1 @@
-memory_cases = files('leases_test.cc', 'memory_test.cc')
+engine_cases += files('answer_table_test.cc', 'leases_test.cc', 'memory_test.cc')

@@ -8,8 +8,8 @@
 #include <gtest/gtest.h>
 
 #include "engine/base/status_macros.h"
+#include "engine/postgres/admin/migrations.h"
 #include "engine/postgres/migrate.h"
-#include "engine/postgres/migrations.h"
 #include "engine/postgres/postgres.h"
 #include "tests/conformance/conformance.h"
 #include "tests/support/postgres.h"

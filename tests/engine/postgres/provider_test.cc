@@ -5,9 +5,9 @@
 #include <gmock/gmock.h>
 
 #include "engine/base/reason.h"
-#include "engine/postgres/ask.h"
-#include "engine/postgres/journal.h"
-#include "engine/postgres/session.h"
+#include "engine/postgres/journal/journal.h"
+#include "engine/postgres/pool/session.h"
+#include "engine/postgres/sql/ask.h"
 #include "tests/engine/postgres/fixture.h"
 
 namespace engine::postgres::inline libhalo {

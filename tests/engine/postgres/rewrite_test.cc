@@ -2,8 +2,8 @@
 
 #include <future>
 
-#include "engine/postgres/dump.h"
-#include "engine/postgres/loader.h"
+#include "engine/postgres/admin/dump.h"
+#include "engine/postgres/admin/loader.h"
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/poll.h"
 #include "tests/support/session.h"

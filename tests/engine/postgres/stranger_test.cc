@@ -6,10 +6,10 @@
 #include <gmock/gmock.h>
 
 #include "engine/base/status_macros.h"
-#include "engine/postgres/beat_rows.h"
-#include "engine/postgres/rows.h"
-#include "engine/postgres/session.h"
-#include "engine/postgres/statements.h"
+#include "engine/postgres/pool/session.h"
+#include "engine/postgres/sql/beat_rows.h"
+#include "engine/postgres/sql/rows.h"
+#include "engine/postgres/sql/statements.h"
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/session.h"
 

@@ -1,5 +1,5 @@
 #include "engine/base/reason.h"
-#include "engine/postgres/inspect.h"
+#include "engine/postgres/admin/inspect.h"
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/pgbouncer.h"
 #include "tests/support/poll.h"

@@ -3,7 +3,7 @@
 #include <unistd.h>
 
 #include "engine/read_models.h"
-#include "tests/engine/store/read_models.h"
+#include "tests/engine/tables/read_models.h"
 #include "tests/support/exposition.h"
 
 namespace engine::inline libhalo {

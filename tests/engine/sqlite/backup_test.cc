@@ -5,9 +5,9 @@
 
 #include <gmock/gmock.h>
 
+#include "engine/backend/row_damage.h"
 #include "engine/base/thread.h"
-#include "engine/history.h"
-#include "engine/row_damage.h"
+#include "engine/state/history.h"
 #include "tests/engine/sqlite/data_directory.h"
 #include "tests/support/logs.h"
 #include "tests/support/row_builder.h"

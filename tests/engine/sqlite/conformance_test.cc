@@ -1,6 +1,6 @@
 #include "tests/conformance/conformance.h"
 
-#include "engine/file/backend.h"
+#include "engine/sqlite/backend.h"
 #include "tests/conformance/compaction.h"
 #include "tests/engine/sqlite/data_directory.h"
 #include "tests/support/private_directory.h"

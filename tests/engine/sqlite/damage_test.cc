@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "engine/follower.h"
+#include "engine/state/follower.h"
 #include "tests/engine/sqlite/data_directory.h"
 #include "tests/support/logs.h"
 #include "tests/support/row_builder.h"

@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
+#include "engine/backend/engine.h"
 #include "engine/base/disk.h"
-#include "engine/engine.h"
-#include "engine/file/backend.h"
 #include "engine/file/file.h"
+#include "engine/sqlite/backend.h"
 #include "tests/support/private_directory.h"
 
 namespace engine::file::inline libhalo {

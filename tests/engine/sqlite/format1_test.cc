@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "engine/compactor.h"
+#include "engine/compaction/compactor.h"
 #include "engine/memory/memory.h"
 #include "tests/engine/sqlite/data_directory.h"
 #include "tests/support/clocks.h"

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "engine/file/restore.h"
+#include "engine/sqlite/restore.h"
 #include "tests/engine/sqlite/data_directory.h"
 #include "tests/support/row_builder.h"
 #include "tests/support/status_matchers.h"

@@ -4,5 +4,5 @@ sqlite_test = executable('sqlite_test',
         'format_test.cc', 'restore_test.cc'),
   override_options: unoptimised,
   cpp_args: ['-DHALO_SOURCE_ROOT="@0@"'.format(meson.project_source_root())],
-  dependencies: [conformance_dep, file_dep])
+  dependencies: [conformance_dep, engine_sqlite_dep])
 test('sqlite', sqlite_test, protocol: 'gtest', suite: ['unit', 'quick', 'library'], timeout: 300)

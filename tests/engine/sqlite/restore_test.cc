@@ -1,6 +1,6 @@
 // Putting a backup in the place of a store.
 
-#include "engine/file/restore.h"
+#include "engine/sqlite/restore.h"
 
 #include <filesystem>
 

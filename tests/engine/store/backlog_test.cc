@@ -4,7 +4,7 @@
 #include "engine/store/internals.h"
 #include "engine/store/padding.h"
 #include "engine/store/stream_feed.h"
-#include "engine/store/table_image.h"
+#include "engine/tables/table_image.h"
 #include "tests/engine/store/own_reads.h"
 
 namespace engine::inline libhalo {

@@ -1,4 +1,4 @@
-#include "engine/runtime/await.h"
+#include "engine/base/await.h"
 #include "engine/store/leased_job.h"
 #include "tests/engine/store/fixture.h"
 

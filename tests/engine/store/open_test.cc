@@ -1,11 +1,11 @@
 #include <filesystem>
 
+#include "engine/backend/row_damage.h"
 #include "engine/base/cures.h"
-#include "engine/file/backend.h"
 #include "engine/file/file.h"
-#include "engine/file/restore.h"
-#include "engine/history.h"
-#include "engine/row_damage.h"
+#include "engine/sqlite/backend.h"
+#include "engine/sqlite/restore.h"
+#include "engine/state/history.h"
 #include "engine/store/internals.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"

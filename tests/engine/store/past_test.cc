@@ -3,7 +3,7 @@
 #include "engine/store/backend.h"
 #include "engine/store/internals.h"
 #include "engine/store/past.h"
-#include "tests/engine/store/read_models.h"
+#include "tests/engine/tables/read_models.h"
 #include "tests/support/private_directory.h"
 
 namespace engine::inline libhalo {

@@ -1,6 +1,6 @@
 // Store::Open skips replaced records and old audit entries.
 
-#include "engine/runtime/checkpoint_store.h"
+#include "engine/startup/checkpoint_store.h"
 #include "engine/store/internals.h"
 #include "tests/engine/store/fixture.h"
 

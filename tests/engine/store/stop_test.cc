@@ -1,11 +1,11 @@
 // Stop, and calls while the database is away. The stores wait for an hour, so a call that ignores
 // its own time or Stop lets its test time out.
 
-#include "engine/postgres/shutdown.h"
+#include "engine/base/workers.h"
+#include "engine/postgres/client/shutdown.h"
 #include "engine/store/call.h"
 #include "engine/store/internals.h"
 #include "engine/store/timers.h"
-#include "engine/store/workers.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/fault_proxy.h"
 

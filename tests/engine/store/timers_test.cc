@@ -2,8 +2,8 @@
 
 #include "engine/memory/memory.h"
 #include "engine/store/own_streams.h"
-#include "engine/store/unique_indexes.h"
 #include "engine/store/write.h"
+#include "engine/tables/unique_indexes.h"
 #include "tests/engine/store/fixture.h"
 
 namespace engine::inline libhalo {

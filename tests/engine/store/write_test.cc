@@ -1,9 +1,9 @@
 #include <map>
 
-#include "engine/history.h"
-#include "engine/row_damage.h"
+#include "engine/backend/row_damage.h"
+#include "engine/state/history.h"
 #include "engine/store/internals.h"
-#include "engine/store/table_projection.h"
+#include "engine/tables/table_projection.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/seeded_random.h"
 

@@ -9,10 +9,10 @@
 
 #include <iostream>
 
+#include "engine/base/await.h"
 #include "engine/base/bytes.h"
-#include "engine/file/backend.h"
-#include "engine/file/catalogue.h"
-#include "engine/runtime/await.h"
+#include "engine/sqlite/backend.h"
+#include "engine/sqlite/catalogue.h"
 #include "engine/store.h"
 
 namespace {

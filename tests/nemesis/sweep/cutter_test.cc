@@ -1,6 +1,6 @@
 #include "tests/nemesis/sweep/cutter.h"
 
-#include "engine/postgres/long_transaction.h"
+#include "engine/postgres/admin/long_transaction.h"
 #include "tests/engine/postgres/fixture.h"
 
 namespace sweep {

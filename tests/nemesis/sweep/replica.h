@@ -6,9 +6,9 @@
 #include <memory>
 #include <string>
 
-#include "engine/committer.h"
 #include "engine/postgres/postgres.h"
-#include "engine/rebuilder.h"
+#include "engine/state/rebuilder.h"
+#include "engine/write/committer.h"
 #include "tests/support/hooked_journal.h"
 #include "tests/support/toy_commands.h"
 

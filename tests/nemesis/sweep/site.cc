@@ -3,7 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/status_macros.h"
-#include "engine/postgres/migration_file.h"
+#include "engine/postgres/sql/migration_file.h"
 #include "tests/support/poll.h"
 
 namespace sweep {

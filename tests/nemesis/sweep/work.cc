@@ -4,10 +4,10 @@
 
 #include <poll.h>
 
+#include "engine/backend/budgets.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
-#include "engine/budgets.h"
-#include "engine/compactor.h"
+#include "engine/compaction/compactor.h"
 #include "engine/postgres/migrate.h"
 #include "projections/statuses/facts.h"
 #include "projections/statuses/renewal.h"

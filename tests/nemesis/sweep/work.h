@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "engine/backend/fence.h"
 #include "engine/base/deadline.h"
-#include "engine/fence.h"
 #include "tests/nemesis/sweep/replica.h"
 
 namespace sweep {

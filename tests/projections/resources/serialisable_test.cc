@@ -14,8 +14,8 @@
 
 #include <gtest/gtest.h>
 
-#include "engine/committer.h"
 #include "engine/memory/memory.h"
+#include "engine/write/committer.h"
 #include "projections/statuses/aggregate.h"
 #include "tests/projections/resources/requests.h"
 #include "tests/projections/resources/store.h"

@@ -6,7 +6,7 @@
 
 #include <gmock/gmock.h>
 
-#include "engine/footprint.h"
+#include "engine/write/footprint.h"
 #include "projections/resources/report.h"
 #include "tests/projections/statuses/reports.h"
 

@@ -7,7 +7,7 @@
 
 #include <gmock/gmock.h>
 
-#include "engine/footprint.h"
+#include "engine/write/footprint.h"
 #include "tests/projections/statuses/reports.h"
 
 namespace projections {

@@ -11,8 +11,8 @@
 #include <gtest/gtest.h>
 
 #include "engine/base/thread.h"
-#include "engine/committer.h"
 #include "engine/memory/memory.h"
+#include "engine/write/committer.h"
 #include "tests/projections/statuses/reports.h"
 #include "tests/support/seeded_random.h"
 #include "tests/support/status_matchers.h"

@@ -1,0 +1,256 @@
+// `halo journal cat` and `tail`.
+
+#include "api/cli/store/cat.h"
+
+#include <algorithm>
+#include <charconv>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/core/terminal.h"
+#include "api/cli/store/commands.h"
+#include "api/cli/store/print.h"
+#include "api/cli/store/row_printer.h"
+#include "api/cli/store/storage.h"
+#include "api/cli/store/stream_place.h"
+#include "api/common/json_path.h"
+#include "api/common/terminal_text.h"
+#include "engine/base/mutex.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/text.h"
+#include "projections/search/json_scan.h"
+
+namespace api::cli {
+namespace {
+
+using engine::Deadline;
+using engine::Record;
+using engine::StreamSpec;
+
+constexpr engine::Duration kPause = std::chrono::milliseconds(500);
+
+struct NamedEnd {
+  std::string stream;
+  engine::Checkpoint end;
+};
+
+// The command's places in the streams that its flags choose, in the store's order.
+class CatPlaces {
+ public:
+  static absl::StatusOr<CatPlaces> Make(const CatFlags& flags) {
+    ASSIGN_OR_RETURN(const RecordRange range, RecordRange::Parse(flags.from, flags.to));
+    if (range.after.has_value() && flags.stream.empty()) {
+      return absl::InvalidArgumentError("a checkpoint is of one stream, so it needs --stream");
+    }
+    return CatPlaces(flags, range);
+  }
+
+  // Takes the ends of all the store's streams.
+  absl::Status TakeEnds(std::vector<NamedEnd> ends) {
+    std::erase_if(ends, [this](const NamedEnd& named) {
+      return !flags_.stream.empty() && named.stream != flags_.stream;
+    });
+    if (ends.empty()) {
+      return absl::NotFoundError("there is no stream " + flags_.stream);
+    }
+    if (places_.empty()) {
+      const auto position = [](const NamedEnd& named) { return named.end.position(); };
+      RETURN_IF_ERROR(range_.CheckBeginsBy(position(std::ranges::max(ends, {}, position))));
+    }
+    for (const auto& [stream, end] : ends) {
+      if (std::ranges::find(places_, stream, &StreamPlace::stream) == places_.end()) {
+        RecordRange range = range_;
+        range.first = flags_.tail && !flags_.from ? Raw(end.position()) + 1 : range.first;
+        places_.emplace_back(stream, range);
+      }
+    }
+    for (StreamPlace& place : places_) {
+      const auto named = std::ranges::find(ends, place.stream(), &NamedEnd::stream);
+      RETURN_IF_ERROR(place.TakeEnd(named == ends.end() ? engine::Checkpoint() : named->end));
+    }
+    return absl::OkStatus();
+  }
+
+  // Calls `print_page` until each stream is printed up to its end.
+  absl::Status Print(absl::FunctionRef<absl::Status(StreamPlace&)> print_page, std::ostream& out) {
+    for (StreamPlace& place : places_) {
+      while (place.has_more() && out.good()) {
+        RETURN_IF_ERROR(print_page(place));
+      }
+    }
+    out.flush();
+    return absl::OkStatus();
+  }
+
+  bool WaitsForMore(const std::ostream& out) const {
+    return flags_.follow && out.good() && !std::ranges::all_of(places_, &StreamPlace::is_past);
+  }
+
+ private:
+  CatPlaces(const CatFlags& flags, const RecordRange& range) : flags_(flags), range_(range) {}
+
+  const CatFlags& flags_;
+  RecordRange range_;
+  std::vector<StreamPlace> places_;
+};
+
+// It asks one question if nothing is new, however many streams there are.
+absl::Status CatStoredStreams(engine::Journal& journal, RowPrinter& printer, CatPlaces& places,
+                              std::ostream& out) {
+  ASSIGN_OR_RETURN(const auto tails, journal.Tails(Deadline::Infinite()));
+  std::vector<NamedEnd> ends;
+  for (const StreamSpec& spec : journal.catalogue()) {
+    ends.push_back({spec.name, EndOfStream(tails, spec.id)});
+  }
+  RETURN_IF_ERROR(places.TakeEnds(std::move(ends)));
+  const auto print_page = [&](StreamPlace& place) -> absl::Status {
+    ASSIGN_OR_RETURN(const StreamSpec spec, FindStream(journal.catalogue(), place.stream()));
+    ASSIGN_OR_RETURN(const std::vector<Record> rows,
+                     journal.ReadStream(spec.id, place.next(), kRowsAtOnce, Deadline::Infinite()));
+    return place.TakePage(rows, [&](const Record& row) -> absl::Status {
+      RETURN_IF_ERROR(CheckRow(row, spec.name));
+      ASSIGN_OR_RETURN(const std::string line, printer.Line(row, spec.name));
+      out << PrintableJson(line) << "\n";
+      return absl::OkStatus();
+    });
+  };
+  return places.Print(print_page, out);
+}
+
+void Pause() {
+  engine::Mutex mutex;
+  engine::CondVar never;
+  const auto end = Deadline::After(kPause);
+  engine::MutexLock lock(mutex);
+  while (never.WaitUntil(mutex, end)) {
+  }
+}
+
+// A data directory is opened anew after it was written to: what was opened shows one moment.
+absl::Status Follow(std::unique_ptr<engine::Engine> store, std::string mark, const CatFlags& flags,
+                    RowPrinter& printer, CatPlaces& places, std::ostream& out) {
+  while (places.WaitsForMore(out)) {
+    if (!flags.store.data_dir.empty()) {
+      store.reset();  // An open snapshot would keep the server's write-ahead log growing.
+    }
+    Pause();
+    if (!flags.store.data_dir.empty()) {
+      std::string now = WrittenMark(flags.store);
+      if (now == mark) {
+        continue;
+      }
+      mark = std::move(now);
+      ASSIGN_OR_RETURN(store, OpenStore(flags.store, Stores::kAny));
+    }
+    RETURN_IF_ERROR(CatStoredStreams(store->journal(), printer, places, out));
+  }
+  return absl::OkStatus();
+}
+
+// Returns the body as it came, so that records keep the order of their members and their numbers.
+absl::StatusOr<std::string> FetchRecords(const RecordsFlags& flags, const StreamPlace& place) {
+  ASSIGN_OR_RETURN(const std::string name, PathSegment(place.stream()));
+  const std::string path = absl::StrFormat(
+      "/api/v1/streams/%s/records?from=%d&limit=%d&below_floor=true%s", name, Raw(place.next()),
+      kRowsAtOnce, flags.mask.show_secrets ? "&show_secrets=true" : "");
+  ASSIGN_OR_RETURN(const TransferRequest request, AuthorizedRequest(flags.server, path));
+  ASSIGN_OR_RETURN(TransferAnswer answer, Transfer(request, std::atomic<bool>(false)));
+  if (answer.status != 200) {
+    const JsonValue refusal = ParseJson(answer.body).value.value_or(nullptr);
+    return absl::AbortedError(absl::StrFormat("the server answered %d: %s%s", answer.status,
+                                              Printable(TextAt(refusal, "error")),
+                                              AdviceForRefusal(flags.server, answer)));
+  }
+  return std::move(answer.body);
+}
+
+std::string_view RawMemberOf(std::string_view object, const std::string& key) {
+  return projections::search::FindMember(object, {&key, 1}).text;
+}
+
+// Returns 0 unless the text begins with such a number.
+std::uint64_t LeadingNumberOf(std::string_view text, int base) {
+  std::uint64_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number, base);
+  return number;
+}
+
+absl::Status CatServedPage(const RecordsFlags& flags, StreamPlace& place, std::ostream& out) {
+  ASSIGN_OR_RETURN(const std::string page, FetchRecords(flags, place));
+  std::vector<Record> rows;  // The payload of each is its line.
+  for (projections::search::JsonMembers lines(RawMemberOf(page, "records")); lines.Next();) {
+    const std::string_view line = lines.value().text;
+    const auto number = [line](const std::string& key, int base) {
+      return LeadingNumberOf(engine::Trim(RawMemberOf(line, key), "\""), base);
+    };
+    Record& row = rows.emplace_back();
+    row.position = engine::Position{number("position", 10)};
+    row.checksum = number("checksum", 16);
+    row.digest = engine::Digest{number("digest", 16)};
+    row.payload = engine::Payload(line);
+  }
+  return place.TakePage(rows, [&out](const Record& row) {
+    out << Printable(PrintableJson(row.payload.view())) << "\n";
+    return absl::OkStatus();
+  });
+}
+
+absl::Status CatServedStreams(const RecordsFlags& flags, CatPlaces& places, std::ostream& out) {
+  ASSIGN_OR_RETURN(const JsonValue list,
+                   HavingMember("streams", CallServer(flags.server, "streams")));
+  std::vector<NamedEnd> ends;
+  for (const JsonValue& stream : ListAt(list, "streams")) {
+    const auto head = static_cast<std::uint64_t>(std::clamp(NumberAt(stream, "head"), 0.0, 1e18));
+    const engine::Digest digest{LeadingNumberOf(TextAt(stream, "digest"), 16)};
+    ends.push_back({TextAt(stream, "name"), {engine::Position{head}, digest}});
+  }
+  RETURN_IF_ERROR(places.TakeEnds(std::move(ends)));
+  return places.Print([&](StreamPlace& place) { return CatServedPage(flags, place, out); }, out);
+}
+
+absl::Status CatServer(const RecordsFlags& flags, std::ostream& out) {
+  ASSIGN_OR_RETURN(CatPlaces places, CatPlaces::Make(flags));
+  if (flags.schema) {
+    return absl::InvalidArgumentError(kSchemaIsForPrograms);
+  }
+  if (!flags.mask.show_secrets && flags.mask.fields != engine::kDefaultMaskedFields) {
+    return absl::InvalidArgumentError(
+        "a server masks records by its own setting; leave out --log-masking-sensitive-fields and "
+        "HYPERFLEET_LOGGING_MASKING_FIELDS, or name its store");
+  }
+  RETURN_IF_ERROR(CatServedStreams(flags, places, out));
+  while (places.WaitsForMore(out)) {
+    Pause();
+    RETURN_IF_ERROR(CatServedStreams(flags, places, out));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status PrintRecords(const RecordsFlags& flags, Format /*format*/, std::ostream& out) {
+  if (!flags.store.data_dir.empty() || !flags.store.database_url_file.empty()) {
+    return JournalCat(flags, out);
+  }
+  if (!HasServer(flags.server)) {
+    return absl::InvalidArgumentError("name one of --data-dir, --database-url-file and --server");
+  }
+  return CatServer(flags, out);
+}
+
+absl::Status JournalCat(const CatFlags& flags, std::ostream& out) {
+  ASSIGN_OR_RETURN(CatPlaces places, CatPlaces::Make(flags));
+  // Taken before the store is opened: what is written in between is looked for once too often.
+  std::string mark = WrittenMark(flags.store);
+  ASSIGN_OR_RETURN(auto store, OpenStore(flags.store, Stores::kAny));
+  ASSIGN_OR_RETURN(RowPrinter printer, RowPrinter::Make(flags, store->journal().catalogue()));
+  RETURN_IF_ERROR(CatStoredStreams(store->journal(), printer, places, out));
+  RETURN_IF_ERROR(Follow(std::move(store), std::move(mark), flags, printer, places, out));
+  return printer.CheckAllFitted();
+}
+
+}  // namespace api::cli

@@ -1,0 +1,86 @@
+#include "api/cli/store/row_printer.h"
+
+#include <absl/strings/str_format.h>
+
+#include "api/cli/store/print.h"
+#include "api/cli/store/program_records.h"
+#include "engine/base/json/text.h"
+#include "engine/base/status_macros.h"
+#include "engine/store/own_streams.h"
+#include "schemas/json.h"
+
+namespace api::cli {
+
+absl::StatusOr<RowPrinter> RowPrinter::Make(const CatFlags& flags,
+                                            const engine::Catalogue& catalogue) {
+  RowPrinter printer(StoreLayout::Of(catalogue), flags.mask.words());
+  if (!flags.schema) {
+    return printer;
+  }
+  if (!printer.layout_.is_program) {
+    return absl::InvalidArgumentError(kSchemaIsForPrograms);
+  }
+  ASSIGN_OR_RETURN(printer.schema_, RecordSchema::Read(*flags.schema, flags.include_dirs));
+  RETURN_IF_ERROR(printer.ChooseRootTypes(flags, catalogue));
+  return printer;
+}
+
+absl::Status RowPrinter::ChooseRootTypes(const CatFlags& flags,
+                                         const engine::Catalogue& catalogue) {
+  const auto is_programs = [](const engine::StreamSpec& spec) {
+    return !spec.name.starts_with(engine::kOwnStreamPrefix);
+  };
+  // Once a stream is named, the schema's own root type no longer stands for all the others.
+  std::string of_others = flags.root_types.empty() ? schema_->root_type() : "";
+  for (const std::string& given : flags.root_types) {
+    const std::size_t equals = given.find('=');
+    if (equals == std::string::npos) {
+      ASSIGN_OR_RETURN(of_others, schema_->FindTable(given));
+      continue;
+    }
+    ASSIGN_OR_RETURN(const engine::StreamSpec spec, FindStream(catalogue, given.substr(0, equals)));
+    if (!is_programs(spec)) {
+      return absl::InvalidArgumentError(spec.name + " is the library's stream, and needs no type");
+    }
+    ASSIGN_OR_RETURN(root_types_[spec.id], schema_->FindTable(given.substr(equals + 1)));
+  }
+  if (of_others.empty() && root_types_.empty()) {
+    return absl::InvalidArgumentError("the schema has no root_type; name a table with --root-type");
+  }
+  for (const engine::StreamSpec& spec : catalogue) {
+    if (!of_others.empty() && is_programs(spec)) {
+      root_types_.emplace(spec.id, of_others);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> RowPrinter::Line(const engine::Record& row, const std::string& stream) {
+  if (!layout_.is_program) {
+    return schemas::RowJson(row, stream, sensitive_);
+  }
+  absl::StatusOr<std::string> members = PayloadMember(layout_, row);
+  if (!members.ok()) {
+    return Damaged(row, stream, engine::MessageOf(members.status()));
+  }
+  const auto type = root_types_.find(row.stream);
+  if (type != root_types_.end() && (row.flags & engine::kTombstone) == 0) {
+    if (const auto json = schema_->Json(type->second, row.payload.view()); json.ok()) {
+      members = R"("record":)" + *json;
+    } else {
+      ++misfits_;
+      engine::AppendJsonString(engine::MessageOf(json.status()), members->append(R"(,"error":)"));
+    }
+  }
+  return ProgramRowJson(row, stream, *members);
+}
+
+absl::Status RowPrinter::CheckAllFitted() const {
+  if (misfits_ == 0) {
+    return absl::OkStatus();
+  }
+  return absl::AbortedError(absl::StrFormat(
+      "the schema does not fit %d of the records; check --stream and --root-type", misfits_));
+}
+
+}  // namespace api::cli

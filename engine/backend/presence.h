@@ -1,0 +1,82 @@
+// Presence is the seam for who is alive: the life of the store that answers, and the replicas that
+// work on it.
+//
+// A replica says twice a second that it is there (engine/heartbeat.h). That is a commit as real as
+// any append: whoever acknowledges it may decide. Backends: engine/postgres (docs/tables.md), and
+// engine/local_presence.h for stores in one process. tests/conformance holds for all.
+
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <absl/status/statusor.h>
+
+#include "engine/backend/journal.h"
+#include "engine/base/deadline.h"
+
+namespace engine::inline libhalo {
+
+// Whoever was silent for longer is forgotten.
+inline constexpr Duration kPresenceTime = std::chrono::minutes(1);
+
+// The column `feature_level` of a stored heartbeat always has this value. With a lower one, a
+// replica of 0.6.0 would stop its retention and erasures during a rolling upgrade.
+inline constexpr std::int32_t kStoredFeatureLevel = 3;
+
+// One life of the store's server, and its number: 1 or more, greater for a later life.
+struct Life {
+  Origin origin;
+  std::uint64_t epoch = 0;
+  friend bool operator==(const Life&, const Life&) = default;
+};
+
+// What a replica folded a stream to.
+struct FoldedStream {
+  StreamId stream = StreamId::kInvalid;
+  Position position = Position::kBeforeFirst;
+  std::uint32_t fold_version = 0;
+  std::uint64_t state_digest = 0;
+  // The digest of the row at `position`, which names the history.
+  Digest history = Digest::kEmpty;
+  friend bool operator==(const FoldedStream&, const FoldedStream&) = default;
+};
+
+struct Replica {
+  std::string name;  // [A-Za-z0-9._-]{1,128}, one a process.
+  Timestamp at;      // When it said so, on the store's clock; the store fills it in.
+  std::vector<FoldedStream> streams;
+  // These are for people to read, and are empty if the replica has not told them.
+  std::string version = {};
+  std::string host = {};
+  std::vector<std::string> leases = {};
+};
+
+struct Pulse {
+  Life life;                      // Who acknowledged it.
+  Timestamp now;                  // The store's clock.
+  std::vector<Replica> replicas;  // Who spoke within kPresenceTime, by name; ourselves included.
+};
+
+// Thread-safe. Calls block on the store, at most until their deadline.
+class Presence {
+ public:
+  virtual ~Presence() = default;
+
+  // The life that answers now, with its epoch; a life that nobody has met is given one, durably.
+  // Fails with kUnavailable, kDeadlineExceeded.
+  virtual absl::StatusOr<Life> NoteLife(Deadline deadline) = 0;
+
+  // Writes `self` over what that replica said before, forgets who is silent, and answers once that
+  // is as durable as an append. Fails as the store does; it may have been written then, and nothing
+  // is proven.
+  virtual absl::StatusOr<Pulse> Beat(const Replica& self, Deadline deadline) = 0;
+
+  // Names the tables that hold the store. A restart and a failover keep the name, and a restored
+  // dump or a copy has another. It is empty if the backend cannot tell. Writes nothing, and fails
+  // as a read does.
+  virtual absl::StatusOr<std::string> ReadLocation(Deadline /*deadline*/) { return ""; }
+};
+
+}  // namespace engine::inline libhalo

@@ -1,0 +1,82 @@
+#include "engine/backend/row_damage.h"
+
+#include <atomic>
+#include <charconv>
+
+#include "engine/base/bytes.h"
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+constexpr char kPositionPayload[] = "halo/position";
+
+std::atomic<std::uint64_t> history_changes = 0;
+
+absl::Status DamageAt(StreamId stream, Position position, std::string_view what) {
+  return WithDamagedPosition(
+      position, absl::DataLossError(absl::StrFormat("stream %d position %d: %s", Raw(stream),
+                                                    Raw(position), what)));
+}
+
+}  // namespace
+
+absl::Status Damage(const Record& row, std::string_view what) {
+  return DamageAt(row.stream, row.position, what);
+}
+
+absl::Status MissingRow(Position missing, const Record& next) {
+  return DamageAt(
+      next.stream, missing,
+      absl::StrFormat("the row is missing, and the next one has position %d", Raw(next.position)));
+}
+
+absl::Status WithDamagedPosition(Position position, absl::Status status) {
+  status.SetPayload(kPositionPayload, absl::Cord(std::to_string(Raw(position))));
+  return status;
+}
+
+std::optional<Position> DamagedPositionOf(const absl::Status& status) {
+  const auto payload = status.GetPayload(kPositionPayload);
+  if (!payload.has_value()) {
+    return std::nullopt;
+  }
+  const std::string digits(*payload);
+  std::uint64_t position = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), position);
+  return Position{position};
+}
+
+absl::Status CheckFollows(const Record& row, Position before, Digest digest) {
+  if (row.position != Next(before)) {
+    return MissingRow(Next(before), row);
+  }
+  if (!GUARD("compactor.checksum", row.checksum == RowChecksum(row))) {
+    return Damage(row, "the checksum does not match the row");
+  }
+  if (!GUARD("compactor.digest", row.digest == ChainDigest(digest, row.checksum))) {
+    return Damage(row, "the digest does not continue the rows before");
+  }
+  if (row.previous >= row.position) {
+    return Damage(row, "previous is not before it");
+  }
+  return absl::OkStatus();
+}
+
+void ReportHistoryChange(const std::string& stream, const StreamCursor& known,
+                         std::optional<Digest> stored, const Origin& origin) {
+  history_changes.fetch_add(1, std::memory_order_relaxed);
+  Log(Severity::kError, "history changed",
+      {{"stream", stream},
+       {"position", Raw(known.position)},
+       {"digest", ToHex(Raw(known.digest))},
+       {"store_digest", stored.has_value() ? ToHex(Raw(*stored)) : "none"},
+       {"origin", origin.id}});
+}
+
+std::uint64_t HistoryChanges() {
+  return history_changes.load(std::memory_order_relaxed);
+}
+
+}  // namespace engine::inline libhalo

@@ -1,0 +1,36 @@
+// Finds and reports a row of the journal that is corrupt, or that belongs to another history.
+
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <absl/status/status.h>
+#include <absl/strings/str_format.h>
+
+#include "engine/backend/journal.h"
+
+namespace engine::inline libhalo {
+
+// kDataLoss with the row's stream and position.
+absl::Status Damage(const Record& row, std::string_view what);
+// The same for the row at `missing`, in whose place the store has returned `next`.
+absl::Status MissingRow(Position missing, const Record& next);
+
+// An error can carry the position of the row to repair. Those of the two functions above do.
+absl::Status WithDamagedPosition(Position position, absl::Status status);
+std::optional<Position> DamagedPositionOf(const absl::Status& status);
+
+// Fails with Damage unless `row` is sound and is the next one after the row at `before`.
+absl::Status CheckFollows(const Record& row, Position before, Digest digest);
+
+// Logs and counts that the store has another row than `known` at its position, or none.
+void ReportHistoryChange(const std::string& stream, const StreamCursor& known,
+                         std::optional<Digest> stored, const Origin& origin);
+
+// How many streams were found with another history, in this process.
+std::uint64_t HistoryChanges();
+
+}  // namespace engine::inline libhalo

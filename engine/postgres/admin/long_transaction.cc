@@ -1,0 +1,85 @@
+#include "engine/postgres/admin/long_transaction.h"
+
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+#include "engine/postgres/client/server_picker.h"
+
+namespace engine::postgres::inline libhalo {
+namespace {
+
+constexpr Duration kLongStatementTime = std::chrono::minutes(10);
+
+// It lifts the timeouts, and keeps the parameters of a failed statement out of the server's log.
+const Statement kLongSettingsSql{"", R"sql(select pg_catalog.set_config(name, '0', true)
+from pg_catalog.pg_settings
+where name in ('statement_timeout', 'log_parameter_max_length_on_error',
+  'idle_in_transaction_session_timeout', 'transaction_timeout'))sql"};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Connection>> ConnectToFirst(const Options& options) {
+  ASSIGN_OR_RETURN(const auto servers, FindCurrentServers(options));
+  absl::Status first_failure;
+  for (const ServerParams& server : servers) {
+    auto connection = Connection::Connect(server, Deadline::After(std::chrono::seconds(5)),
+                                          std::make_shared<Stats>());
+    if (connection.ok()) {
+      return connection;
+    }
+    first_failure.Update(connection.status());
+  }
+  return first_failure;
+}
+
+absl::Status LongTransaction::Begin(const Statement& begin, const std::vector<Statement>& locks) {
+  RETURN_IF_ERROR(Run(begin).status());
+  for (const Statement& lock : locks) {
+    RETURN_IF_ERROR(Run(lock).status());
+  }
+  return Run(kLongSettingsSql).status();
+}
+
+absl::StatusOr<Result> LongTransaction::Run(const Statement& statement, Params params) {
+  std::vector<Step> steps;
+  steps.push_back({statement, std::move(params)});
+  RunOutcome outcome = connection_->Run(steps, Deadline::After(kLongStatementTime));
+  RETURN_IF_ERROR(connection_->CloseOnError(outcome.status));
+  return std::move(outcome.results[0]);
+}
+
+absl::StatusOr<AllTails> LongTransaction::ReadTails(const Statements& statements,
+                                                    const Catalogue& catalogue) {
+  ASSIGN_OR_RETURN(const Result tails, Run(statements.tails, TailsParams(catalogue)));
+  return TailsOf(catalogue, tails);
+}
+
+absl::Status LongTransaction::ReadJournal(const Statements& statements, const Catalogue& catalogue,
+                                          LoadSink& sink) {
+  ASSIGN_OR_RETURN(const AllTails ends, ReadTails(statements, catalogue));
+  for (const StreamTail& tail : ends.tails) {
+    RETURN_IF_ERROR(tail.floor == Floor() ? absl::OkStatus()
+                                          : sink.SetFloor(tail.stream, tail.floor));
+    for (StreamCursor after{tail.stream}; after.position < tail.position;) {
+      ASSIGN_OR_RETURN(const Result page,
+                       Run(statements.rows, NewsParams({after}, 2000, kMaxTransactionBytes)));
+      const std::vector<Record> records = NewsRows(page);
+      RETURN_IF_ERROR(sink.AddRecords(records));
+      after.position = records.empty() ? tail.position : records.back().position;
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status LongTransaction::Commit() {
+  const Statement commit{"", "commit"};
+  const RunOutcome outcome = connection_->Run({{commit, {}}}, Deadline::After(kLongStatementTime));
+  // A warning means that the wait for a synchronous standby was cut short.
+  if (outcome.status.ok() ? outcome.results[0].warnings().empty() : outcome.failed_cleanly) {
+    return outcome.status;
+  }
+  return absl::UnknownError(
+      "the outcome of the commit is unknown; the database holds everything or nothing: " +
+      (outcome.status.ok() ? outcome.results[0].warnings()[0] : MessageOf(outcome.status)));
+}
+
+}  // namespace engine::postgres::inline libhalo

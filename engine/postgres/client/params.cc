@@ -1,0 +1,87 @@
+#include "engine/postgres/client/params.h"
+
+#include <algorithm>
+#include <array>
+#include <bit>
+#include <iterator>
+#include <utility>
+
+#include <endian.h>
+
+namespace engine::postgres::inline libhalo {
+namespace {
+
+template <class T>
+void AppendBigEndian(T value, std::string& out) {
+  const auto bytes = std::bit_cast<std::array<char, 8>>(htobe64(value));
+  out.append(bytes.end() - sizeof(T), sizeof(T));
+}
+
+}  // namespace
+
+ArrayParam::ArrayParam(std::uint32_t element_oid, std::size_t size) {
+  bytes_.reserve(20 + 12 * size);
+  AppendBigEndian(std::uint32_t{size == 0 ? 0U : 1U}, bytes_);  // Dimensions.
+  AppendBigEndian(std::uint32_t{1}, bytes_);                    // There may be nulls.
+  AppendBigEndian(element_oid, bytes_);
+  if (size != 0) {
+    AppendBigEndian(static_cast<std::uint32_t>(size), bytes_);
+    AppendBigEndian(std::uint32_t{1}, bytes_);  // The first index.
+  }
+}
+
+void ArrayParam::AddInt16(std::int16_t value) {
+  AppendBigEndian(std::uint32_t{sizeof(value)}, bytes_);
+  AppendBigEndian(static_cast<std::uint16_t>(value), bytes_);
+}
+
+void ArrayParam::AddInt32(std::int32_t value) {
+  AppendBigEndian(std::uint32_t{sizeof(value)}, bytes_);
+  AppendBigEndian(static_cast<std::uint32_t>(value), bytes_);
+}
+
+void ArrayParam::AddInt64(std::int64_t value) {
+  AppendBigEndian(std::uint32_t{sizeof(value)}, bytes_);
+  AppendBigEndian(static_cast<std::uint64_t>(value), bytes_);
+}
+
+void ArrayParam::AddBytes(std::string_view value) {
+  AppendBigEndian(static_cast<std::uint32_t>(value.size()), bytes_);
+  bytes_ += value;
+}
+
+void ArrayParam::AddNull() {
+  AppendBigEndian(std::uint32_t{0xffffffff}, bytes_);
+}
+
+ArrayParam TextArray(const std::vector<std::string>& texts) {
+  ArrayParam array(kTextOid, texts.size());
+  for (const std::string& text : texts) {
+    array.AddBytes(text);
+  }
+  return array;
+}
+
+Params& Params::Int32(std::int32_t value) {
+  std::string bytes;
+  AppendBigEndian(static_cast<std::uint32_t>(value), bytes);
+  return Text(std::move(bytes));
+}
+
+Params& Params::Int64(std::int64_t value) {
+  std::string bytes;
+  AppendBigEndian(static_cast<std::uint64_t>(value), bytes);
+  return Text(std::move(bytes));
+}
+
+Params& Params::Append(Params more) {
+  std::ranges::move(more.values_, std::back_inserter(values_));
+  return *this;
+}
+
+Params& Params::Text(std::string value) {
+  values_.push_back(std::move(value));
+  return *this;
+}
+
+}  // namespace engine::postgres::inline libhalo

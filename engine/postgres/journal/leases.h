@@ -1,0 +1,46 @@
+// PostgresLeases: the seam of engine/lease.h in SQL, and how a transaction asks for its fences.
+
+#pragma once
+
+#include <vector>
+
+#include "engine/backend/lease.h"
+#include "engine/postgres/pool/lives.h"
+#include "engine/postgres/pool/pool.h"
+#include "engine/postgres/sql/statements.h"
+
+namespace engine::postgres::inline libhalo {
+
+// Thread-safe; its calls block. Each is one round trip. It has a reserved connection, unless the
+// holder is a client's (engine/timed_holder.h).
+class PostgresLeases final : public Leases {
+ public:
+  // `statements`, `pool` and `lives` must outlive it.
+  PostgresLeases(const Statements& statements, Pool& pool, Lives& lives)
+      : statements_(statements), pool_(pool), lives_(lives) {}
+
+  absl::StatusOr<LeaseAnswer> Acquire(const std::string& name, const std::string& holder,
+                                      Duration ttl, Deadline deadline) override;
+  absl::StatusOr<LeaseAnswer> Renew(const Fence& term, Duration ttl, Deadline deadline) override;
+  absl::Status Release(const Fence& term, Deadline deadline) override;
+
+ private:
+  // The results of `steps`; waits for row locks no longer than a sixth of `ttl`.
+  absl::StatusOr<std::vector<Result>> Write(const Fence& term, std::vector<Step> steps,
+                                            Duration ttl, Deadline deadline);
+
+  const Statements& statements_;
+  Pool& pool_;
+  Lives& lives_;
+};
+
+// Inside a transaction: `fence_lock` locks the rows of the leases (ascending, so that two cannot
+// wait for each other) until it ends; then, as a statement of its own so that its clock is read
+// after the wait, `fence_judge`. Whoever judges first judges a moment that is past when the lock
+// is granted.
+Params FenceLockParams(const std::vector<Fence>& fences);
+Params FenceJudgeParams(const std::vector<Fence>& fences);
+// What `fence_judge` answered, one status a fence, in their order: ok or FencedError.
+std::vector<absl::Status> FencesOf(const std::vector<Fence>& fences, const Result& judged);
+
+}  // namespace engine::postgres::inline libhalo

@@ -1,0 +1,2 @@
+# The catch-ups and pages that readers share.
+engine_sources += files('coalescer.cc', 'lane.cc', 'page_cache.cc')

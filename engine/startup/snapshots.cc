@@ -1,0 +1,365 @@
+#include "engine/startup/snapshots.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+#include "engine/base/status_macros.h"
+#include "engine/state/history.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+// A page of the verification; a store that is slower is asked again.
+constexpr Duration kPageTimeout = std::chrono::seconds(30);
+// Comparing the snapshots with the store may be the last thing that a stopping server does.
+constexpr Duration kCompareTimeout = std::chrono::seconds(2);
+// A quiet lane is saved after this many intervals, long before compaction passes its snapshot.
+constexpr int kIntervalsBetweenSaves = 20;
+
+std::uint64_t RowsOf(const View& view) {
+  std::uint64_t rows = 0;
+  for (const StreamView& stream : view.streams) {
+    rows += Raw(stream.position);
+  }
+  return rows;
+}
+
+bool IsHealthy(const View& view) {
+  return std::ranges::all_of(view.streams, [](const StreamView& stream) {
+    return stream.health.ok() && !GUARD_AGAINST("snapshots.not-partial", stream.is_partial);
+  });
+}
+
+Timestamp NewestTimeIn(const SnapshotHeader& header) {
+  Timestamp newest;
+  for (const SavedStream& stream : header.streams) {
+    newest = std::max(newest, stream.at);
+  }
+  return newest;
+}
+
+// A restore looks like damage to the verifier, but the follower must keep the state that it drops.
+// Returns false if the history is the one at which the follower had counted `changes`.
+bool WasRestored(Journal& journal, Follower& follower, const StreamCursor& saved,
+                 std::uint64_t changes) {
+  const auto deadline = Deadline::After(kPageTimeout);
+  if (ConfirmHistory(journal, follower, deadline).ok()) {
+    if (follower.history_changes() == changes) {
+      return false;
+    }
+    const SnapshotHeader header{.streams = {{.cursor = saved, .at = {}}}};
+    if (absl::IsFailedPrecondition(CheckAgrees(journal, header, deadline))) {
+      return true;
+    }
+  }
+  // It is damage, or the snapshot's history has just come back.
+  follower.RebuildDiverged({&saved.stream, 1});
+  return true;
+}
+
+}  // namespace
+
+std::unique_ptr<Snapshots> Snapshots::Open(const SnapshotOptions& options, bool is_loss_known) {
+  if (options.dir.empty()) {
+    return nullptr;
+  }
+  absl::StatusOr<SnapshotDirectory> directory = SnapshotDirectory::Open(options.dir);
+  if (!directory.ok()) {
+    Log(Severity::kWarning, "snapshots are disabled: every start reads all rows",
+        {{"why", directory.status().ToString()}});
+    return nullptr;
+  }
+  return std::unique_ptr<Snapshots>(new Snapshots(*std::move(directory), options, is_loss_known));
+}
+
+Snapshots::Snapshots(SnapshotDirectory directory, const SnapshotOptions& options,
+                     bool is_loss_known)
+    : shared_directory_(std::make_shared<SnapshotDirectory>(std::move(directory))),
+      options_(options),
+      is_loss_known_(is_loss_known) {}
+
+Snapshots::~Snapshots() {
+  verifier_.reset();
+  if (saver_ != nullptr) {
+    saver_.reset();
+    for (Lane& lane : lanes_) {
+      SaveIfGrown(lane, 1);
+    }
+  }
+}
+
+absl::Status Snapshots::Restore(std::string name, Follower& follower, Journal& journal) {
+  Lane lane{.name = std::move(name),
+            .follower = &follower,
+            .journal = &journal,
+            .unverified = {},
+            .verifier = {}};
+  // A data directory notices a loss by itself, and Restore would count it again.
+  if (is_loss_known_) {
+    RETURN_IF_ERROR(directory_.KeepLost(lane.name, journal, Deadline::Infinite()));
+  }
+  ASSIGN_OR_RETURN(const std::optional<SnapshotHeader> header,
+                   directory_.Restore(lane.name, follower, journal, Deadline::Infinite()));
+  if (header.has_value()) {
+    lane.saved_rows = RowsOf(*follower.view());
+    lane.restored = SnapshotDirectory::NameOf(lane.name, header->tx);
+    for (const SavedStream& stream : header->streams) {
+      lane.unverified.push_back(stream.cursor);
+    }
+    Log(Severity::kInfo, "loaded a snapshot",
+        {{"lane", lane.name}, {"tx", Raw(header->tx)}, {"rows_left_out", lane.saved_rows}});
+  }
+  lane.history_changes = lane.follower->history_changes();
+  lanes_.push_back(std::move(lane));
+  return absl::OkStatus();
+}
+
+void Snapshots::Start(Journal& journal) {
+  for (Lane& lane : lanes_) {
+    if (lane.unverified.empty()) {
+      continue;
+    }
+    lane.verifier = std::make_unique<HistoryVerifier>(
+        journal, lane.unverified,
+        [&lane, changes = lane.history_changes](StreamId stream, const absl::Status& why) {
+          const auto saved = std::ranges::find(lane.unverified, stream, &StreamCursor::stream);
+          if (GUARD("snapshots.restore-is-no-damage",
+                    !WasRestored(*lane.journal, *lane.follower, *saved, changes))) {
+            // Reading it again ends where the damage is.
+            lane.follower->Rebuild({&stream, 1}, why);
+          }
+        });
+  }
+  saver_ = std::make_unique<Ticker>("snapshots", options_.interval, [this] {
+    const MutexLock lock(saving_);
+    for (Lane& lane : lanes_) {
+      const Duration age = SystemClock().SinceBoot() - lane.saved_at;
+      const bool is_recent =
+          GUARD("snapshots.by-age", age < kIntervalsBetweenSaves * options_.interval);
+      SaveIfGrown(lane, is_recent ? options_.rows : 1);
+    }
+  });
+  verifier_ =
+      std::make_unique<Ticker>("verify-history", options_.verify_interval, [this] { Verify(); });
+}
+
+absl::Status Snapshots::RemoveUnused() {
+  const MutexLock lock(saving_);
+  const Lane& lane = *std::ranges::find(lanes_, "main", &Lane::name);
+  return lane.restored.empty() && lane.saved_rows == 0
+             ? directory_.RemoveBefore(lane.name, Tx{INT64_MAX})
+             : absl::OkStatus();
+}
+
+// The old ones go only once there is a new one, because they may be all that proves a lost history.
+absl::Status Snapshots::ReplaceBefore(Tx tx) {
+  const MutexLock lock(saving_);
+  Lane& lane = *std::ranges::find(lanes_, "main", &Lane::name);
+  ASSIGN_OR_RETURN(std::vector<Tx> saved, directory_.List(lane.name));
+  if (!saved.empty() && saved.back() < tx) {
+    SaveIfGrown(lane, 0);
+    ASSIGN_OR_RETURN(saved, directory_.List(lane.name));
+  }
+  if (!saved.empty() && saved.back() < tx) {
+    return absl::UnavailableError("a new snapshot could not be saved");
+  }
+  return directory_.RemoveBefore(lane.name, tx);
+}
+
+absl::Status Snapshots::RemoveBefore(Tx tx, Timestamp at) {
+  absl::Status removed;
+  {
+    const MutexLock lock(saving_);
+    for (Lane& lane : lanes_) {
+      removed.Update(RemoveLostBefore(lane, at));
+    }
+  }
+  if (!ReplaceBefore(tx).ok()) {
+    const MutexLock lock(saving_);
+    Lane& lane = *std::ranges::find(lanes_, "main", &Lane::name);
+    lane.saved_rows = 0;
+    removed.Update(directory_.RemoveBefore(lane.name, tx));
+  }
+  return removed;
+}
+
+// The transactions of two histories cannot be compared, but their times can.
+absl::Status Snapshots::RemoveLostBefore(Lane& lane, Timestamp at) {
+  if (lane.history_changes != lane.follower->history_changes()) {
+    KeepLostHistory(lane);
+  }
+  if (lane.history_changes != lane.follower->history_changes()) {
+    return absl::UnavailableError("the snapshots could not be compared with the store");
+  }
+  ASSIGN_OR_RETURN(DatedFiles lost, ListLostByTime(lane.name));
+  std::erase_if(lost,
+                [at](const auto& file) { return GUARD("library.purge-lost", file.first >= at); });
+  for (const auto& [time, name] : lost) {
+    RETURN_IF_ERROR(directory_.Remove(name));
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Snapshots::DatedFiles> Snapshots::ListLostByTime(const std::string& lane) const {
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, directory_.ListLost(lane));
+  DatedFiles files;
+  for (const std::string& name : names) {
+    const absl::StatusOr<SnapshotHeader> header = directory_.ReadHeader(name);
+    files.emplace_back(header.ok() ? NewestTimeIn(*header) : Timestamp{INT64_MIN}, name);
+  }
+  std::ranges::sort(files);
+  return files;
+}
+
+std::string Snapshots::FindStoreId(const LineageFormat& format) const {
+  std::vector<std::string> names;  // The best one comes last.
+  for (const auto& [time, name] : ListLostByTime("main").value_or(DatedFiles())) {
+    names.push_back(name);
+  }
+  for (const Tx tx : directory_.List("main").value_or(std::vector<Tx>())) {
+    names.push_back(SnapshotDirectory::NameOf("main", tx));
+  }
+  for (; !names.empty(); names.pop_back()) {
+    const std::unique_ptr<Projection> lineage = MakeLineageProjection(format);
+    if (directory_.LoadStream(names.back(), *lineage).ok()) {
+      const auto image = std::static_pointer_cast<const Lineage>(lineage->Publish());
+      if (!image->branches.empty()) {
+        return image->newest().store_id;
+      }
+    }
+  }
+  return "";
+}
+
+// A save would remove such snapshots, and the next start would report their loss again.
+void Snapshots::KeepLostHistory(Lane& lane) {
+  const std::uint64_t changes = lane.follower->history_changes();
+  const auto deadline = Deadline::After(kCompareTimeout);
+  const absl::Status kept = directory_.KeepLost(lane.name, *lane.journal, deadline);
+  if (!kept.ok()) {
+    Log(Severity::kWarning, "the snapshots could not be compared with the store",
+        {{"lane", lane.name}, {"why", kept.ToString()}});
+    return;
+  }
+  lane.history_changes = changes;
+  lane.saved_rows = 0;  // The new history may be shorter.
+}
+
+bool Snapshots::SaveIfGrown(Lane& lane, std::uint64_t rows) {
+  if (!GUARD("snapshots.keep-lost", lane.history_changes == lane.follower->history_changes())) {
+    KeepLostHistory(lane);
+  }
+  const ViewPtr view = lane.follower->view();
+  const std::uint64_t now = RowsOf(*view);
+  if (now < lane.saved_rows + rows || !IsHealthy(*view) ||
+      lane.history_changes != lane.follower->history_changes()) {
+    return false;
+  }
+  const Duration start = SystemClock().SinceBoot();
+  const absl::Status saved = directory_.Save(lane.name, *view);
+  lane.is_failing = !saved.ok();
+  failing_lanes_ = std::ranges::count(lanes_, true, &Lane::is_failing);
+  if (!saved.ok()) {
+    Log(Severity::kWarning, "a snapshot could not be saved",
+        {{"lane", lane.name}, {"why", saved.ToString()}});
+    return false;
+  }
+  lane.saved_rows = now;
+  lane.saved_at = start;
+  const Duration took = SystemClock().SinceBoot() - start;
+  Log(Severity::kInfo, "saved a snapshot",
+      {{"lane", lane.name},
+       {"tx", Raw(view->tx)},
+       {"seconds", std::chrono::duration<double>(took).count()}});
+  return true;
+}
+
+bool Snapshots::LeftOutAny(const Lane& lane, const std::vector<StreamId>& streams) const {
+  if (lane.restored.empty() || streams.empty()) {
+    return false;
+  }
+  const absl::StatusOr<SnapshotHeader> header = directory_.ReadHeader(lane.restored);
+  return header.ok() && std::ranges::any_of(header->streams, [&](const SavedStream& saved) {
+           return std::ranges::count(streams, saved.cursor.stream) > 0 &&
+                  std::ranges::count(lane.unverified, saved.cursor) == 0;
+         });
+}
+
+std::vector<ViewPtr> Snapshots::LoadLost(const std::string& lane,
+                                         const std::function<Projections()>& make,
+                                         const std::vector<StreamId>& checked,
+                                         const Catalogue& catalogue) {
+  std::vector<ViewPtr> views;
+  const auto load = [&](const std::string& name) {
+    Follower follower(make());
+    const absl::Status loaded = directory_.Load(name, follower, catalogue);
+    if (loaded.ok()) {
+      views.push_back(follower.view());
+    } else {
+      unreadable_.insert(name);
+      Log(Severity::kError, "a state of a lost history cannot be read",
+          {{"file", directory_.path() + "/" + name}, {"why", loaded.ToString()}});
+    }
+    return loaded.ok();
+  };
+  std::vector<std::pair<Timestamp, std::string>> snapshots;
+  for (const std::string& name : directory_.ListLost(lane).value_or(std::vector<std::string>())) {
+    if (name.ends_with(SnapshotDirectory::kDroppedEnding)) {
+      load(name);
+    } else if (!name.ends_with(".tmp")) {
+      const auto header = directory_.ReadHeader(name);
+      snapshots.emplace_back(header.ok() ? NewestTimeIn(*header) : Timestamp{INT64_MAX}, name);
+    }
+  }
+  // No snapshot is saved during a recovery, so the newest has all denials of those before it.
+  std::ranges::sort(snapshots);
+  while (!snapshots.empty() && !load(snapshots.back().second)) {
+    snapshots.pop_back();
+  }
+  const Lane& restored = *std::ranges::find(lanes_, lane, &Lane::name);
+  if (LeftOutAny(restored, checked)) {
+    load(restored.restored);
+  }
+  return views;
+}
+
+void Snapshots::SaveDropped(const std::string& lane, const View& view) const {
+  if (const absl::Status saved = directory_.SaveDropped(lane, view); !saved.ok()) {
+    Log(Severity::kWarning, "a state of a lost history could not be saved",
+        {{"lane", lane}, {"why", saved.ToString()}});
+  }
+}
+
+void Snapshots::ReplaceLost() {
+  const MutexLock lock(saving_);
+  for (Lane& lane : lanes_) {
+    lane.saved_rows = 0;
+    if (!GUARD("snapshots.save-recovered", SaveIfGrown(lane, 0)) && lane.name == "main") {
+      return;
+    }
+    const auto names = directory_.ListLost(lane.name).value_or(std::vector<std::string>());
+    for (const std::string& name : names) {
+      const absl::Status removed =
+          unreadable_.contains(name) ? absl::OkStatus() : directory_.Remove(name);
+      if (!removed.ok()) {
+        Log(Severity::kWarning, "a state of a lost history could not be removed",
+            {{"why", removed.ToString()}});
+      }
+    }
+  }
+}
+
+void Snapshots::Verify() {
+  for (Lane& lane : lanes_) {
+    if (lane.verifier == nullptr || lane.verifier->Step(Deadline::After(kPageTimeout))) {
+      continue;
+    }
+    Log(Severity::kInfo, "read again what the snapshot left out",
+        {{"lane", lane.name}, {"rows", lane.verifier->rows()}});
+    lane.verifier.reset();
+  }
+}
+
+}  // namespace engine::inline libhalo

@@ -1,0 +1,119 @@
+#include "engine/state/followed_stream.h"
+
+#include <algorithm>
+
+#include <absl/strings/str_format.h>
+
+#include "engine/backend/row_damage.h"
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+absl::Status CheckNextRow(const Record& record, const FollowedStream& followed, FloorProof* floor) {
+  const bool sparse = floor != nullptr && floor->Covers(record.position);
+  if (floor != nullptr && !sparse && !floor->complete()) {
+    return Damage(record, "the row at the floor is missing");
+  }
+  if (!sparse && !GUARD("follower.dense", record.position == Next(followed.cursor.position))) {
+    return MissingRow(Next(followed.cursor.position), record);
+  }
+  if (!GUARD("follower.checksum", record.checksum == RowChecksum(record))) {
+    return Damage(record, "the checksum does not match the row");
+  }
+  if (sparse) {
+    RETURN_IF_ERROR(floor->Take(record, followed.cursor));
+  } else if (!GUARD("follower.digest",
+                    record.digest == ChainDigest(followed.cursor.digest, record.checksum))) {
+    return Damage(record, "the digest does not continue the known history");
+  }
+  if (record.tx < followed.tx || record.at < followed.at) {
+    return Damage(record, "transaction or time goes back");
+  }
+  if (record.previous >= record.position) {
+    return Damage(record, "previous is not before it");
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::vector<FollowedStream> FollowedStream::Of(
+    std::vector<std::unique_ptr<Projection>> projections) {
+  std::vector<FollowedStream> streams;
+  for (std::unique_ptr<Projection>& projection : projections) {
+    FollowedStream& followed = streams.emplace_back();
+    followed.name = std::to_string(Raw(projection->stream()));
+    followed.cursor.stream = projection->stream();
+    followed.fold_version = projection->fold_version();
+    followed.projection = std::move(projection);
+  }
+  std::ranges::sort(streams, {}, [](const FollowedStream& one) { return one.cursor.stream; });
+  return streams;
+}
+
+bool FollowedStream::Fold(const Record& record, FloorProof* floor) {
+  if (!IsRead()) {
+    return false;
+  }
+  // A late answer brings rows that have come another way. The newest of them can be compared.
+  const bool known = !GUARD("follower.each-once", record.position > cursor.position);
+  if (known && (record.position != cursor.position || record.digest == cursor.digest)) {
+    return false;
+  }
+  absl::Status verdict = known ? Damage(record, "another row is known at this position")
+                               : CheckNextRow(record, *this, floor);
+  if (verdict.ok()) {
+    verdict = projection->Apply(record);
+  }
+  changed = true;
+  if (!verdict.ok()) {
+    Stop(WithDamagedPosition(DamagedPositionOf(verdict).value_or(record.position), verdict));
+    return false;
+  }
+  cursor.position = record.position;
+  cursor.digest = record.digest;
+  tx = record.tx;
+  at = record.at;
+  if (during_backfill) {
+    during_backfill->push_back(record);
+  }
+  return true;
+}
+
+void FollowedStream::Stop(const absl::Status& why) {
+  changed = true;
+  rebuilding = Rebuilding::kNo;
+  // Below a floor, the damaged row need not be the one after the cursor.
+  const Position damaged = DamagedPositionOf(why).value_or(Next(cursor.position));
+  health =
+      WithDamagedPosition(damaged, absl::DataLossError(absl::StrFormat(
+                                       "stream %d is stopped after position %d: %s",
+                                       Raw(cursor.stream), Raw(cursor.position), MessageOf(why))));
+  if (logs_stop) {
+    Log(Severity::kError, "stream stopped",
+        {{"stream", name}, {"position", Raw(damaged)}, {"reason", MessageOf(why)}});
+  }
+}
+
+void FollowedStream::Clear() {
+  projection->Reset();
+  cursor = {.stream = cursor.stream};
+  tx = Tx::kBeforeFirst;
+  at = {};
+  changed = true;
+  has_skipped_rows = false;
+  is_partial = false;
+  backfill.reset();
+}
+
+FollowedStream* FindFollowed(std::vector<FollowedStream>& streams, StreamId stream) {
+  const auto found = std::ranges::find(
+      streams, stream, [](const FollowedStream& followed) { return followed.cursor.stream; });
+  return found == streams.end() ? nullptr : &*found;
+}
+
+}  // namespace engine::inline libhalo

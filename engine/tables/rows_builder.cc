@@ -1,0 +1,51 @@
+#include "engine/tables/rows_builder.h"
+
+#include <algorithm>
+
+namespace engine::inline libhalo {
+
+void RowsBuilder::ContinueFrom(const TableTree::Snapshots& rows) {
+  changed_.clear();
+  tree_.ContinueFrom(rows);
+}
+
+const TableRow* RowsBuilder::Find(std::string_view key) const {
+  const auto found = changed_.find(key);
+  return found == changed_.end() ? FindRowIn(tree_, key) : found->row.get();
+}
+
+void RowsBuilder::Put(TableRowPtr row) {
+  if (const auto found = changed_.find(std::string_view(row->key)); found != changed_.end()) {
+    found->row = std::move(row);
+  } else {
+    changed_.insert(Changed{std::move(row)});
+  }
+}
+
+void RowsBuilder::Erase(std::string_view key) {
+  const std::optional<TableRowPtr> erased = tree_.Erase(key);  // `key` may point into it.
+  if (erased && observer_) {
+    observer_(erased->get(), nullptr);
+  }
+  changed_.erase(key);
+}
+
+// Keys that enter the tree in order fill its nodes.
+TableTree::Snapshots RowsBuilder::Snapshot() {
+  std::vector<TableRowPtr> rows;
+  rows.reserve(changed_.size());
+  for (const Changed& changed : changed_) {
+    rows.push_back(std::move(changed.row));
+  }
+  changed_.clear();
+  std::ranges::sort(rows, TableOrder());
+  for (TableRowPtr& row : rows) {
+    if (observer_) {
+      observer_(FindRowIn(tree_, row->key), row.get());
+    }
+    tree_.Insert(std::move(row));
+  }
+  return tree_.Snapshot();
+}
+
+}  // namespace engine::inline libhalo

@@ -1,0 +1,134 @@
+#include "engine/tables/table_image.h"
+
+#include <absl/strings/str_format.h>
+
+#include "engine/base/bytes.h"
+#include "engine/base/checksum.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_message.h"
+#include "engine/tables/user_code.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+// A saved row has its position, digest, number of records and key length, its key and its state.
+constexpr std::size_t kSavedRowHeadBytes = 4 * sizeof(std::uint64_t);
+
+// No row has such a key length, so a release without derived tables refuses the snapshot.
+std::string HeadingMark() {
+  return std::string(kSavedRowHeadBytes, '\xFF');
+}
+
+std::string PieceMark() {
+  return std::string(kSavedRowHeadBytes, '\xFE');
+}
+
+absl::Status SaveInPieces(std::string_view row, const StatePartSink& sink) {
+  for (std::size_t done = 0; done < row.size(); done += kMaxRecordBytes) {
+    RETURN_IF_ERROR(sink(PieceMark().append(row.substr(done, kMaxRecordBytes))));
+  }
+  return sink(PieceMark());
+}
+
+// The error names the record, because a key may be personal data.
+absl::StatusOr<std::string> SaveState(const Stream& table, const TableRow& row) {
+  const Stream::Definition& codec = table.definition();
+  std::string bytes;
+  const absl::Status saved = RunUserCode(AllowedCalls::kNone, [&]() -> absl::Status {
+    bytes = codec.save(row.state.get());
+    ASSIGN_OR_RETURN(const Stream::Definition::State loaded, codec.load(bytes));
+    return GUARD("library.saved-state", codec.equal(row.state.get(), loaded.get()))
+               ? absl::OkStatus()
+               : absl::InternalError("it loads as another state; mend the StateCodec");
+  });
+  if (!saved.ok()) {
+    return absl::InvalidArgumentError(absl::StrFormat(
+        "the state after record %d in %s: %s", Raw(row.position), table.name(), MessageOf(saved)));
+  }
+  return bytes;
+}
+
+absl::Status SaveRows(const Stream& table, const TableTree::Snapshots& rows,
+                      const StatePartSink& sink) {
+  for (const TableRowPtr& row : rows) {
+    ASSIGN_OR_RETURN(const std::string state, SaveState(table, *row));
+    std::string part;
+    AppendU64(Raw(row->position), part);
+    AppendU64(Raw(row->digest), part);
+    AppendU64(row->records, part);
+    AppendU64(row->key.size(), part);
+    part.append(row->key).append(state);
+    RETURN_IF_ERROR(part.size() <= kMaxRecordBytes ? sink(part) : SaveInPieces(part, sink));
+  }
+  return absl::OkStatus();
+}
+
+bool BelongsToOneBuild(const Stream& table) {
+  return table.definition().spec.keyed && !table.definition().reuse_across_builds;
+}
+
+}  // namespace
+
+const TableImage& TableImage::In(const View& view, const Stream& stream) {
+  return static_cast<const TableImage&>(*view.Find(stream.id())->image);
+}
+
+absl::Status TableImage::Save(const StatePartSink& sink) const {
+  RETURN_IF_ERROR(failure);
+  RETURN_IF_ERROR(CheckNoneStopped());
+  RETURN_IF_ERROR(SaveRows(table->stream, rows, sink));
+  for (std::size_t i = 0; i < derived.size(); ++i) {
+    RETURN_IF_ERROR(derived[i].fault);
+    RETURN_IF_ERROR(sink(HeadingOf(table->derived[i])));
+    RETURN_IF_ERROR(SaveRows(table->derived[i], derived[i].rows, sink));
+  }
+  return absl::OkStatus();
+}
+
+// The highest bit sets such a version apart from every fold version.
+std::uint32_t TableImage::SavedVersion(std::uint32_t fold_version) const {
+  if (GUARD("library.own-build", !BelongsToOneBuild(table->stream) &&
+                                     std::ranges::none_of(table->derived, BelongsToOneBuild))) {
+    return fold_version;
+  }
+  std::string both;
+  AppendU64(build, both);
+  AppendU32(fold_version, both);
+  return static_cast<std::uint32_t>(Checksum64(both)) | 1U << 31;
+}
+
+std::string HeadingOf(const Stream& derived) {
+  std::string heading = HeadingMark();
+  AppendU32(derived.definition().version, heading);
+  return heading + derived.name();
+}
+
+bool IsHeading(std::string_view part) {
+  return part.starts_with('\xFF') && part.starts_with(HeadingMark());
+}
+
+std::optional<std::string_view> PieceIn(std::string_view part) {
+  const bool is_piece = part.starts_with('\xFE') && part.starts_with(PieceMark());
+  return is_piece ? std::optional(part.substr(kSavedRowHeadBytes)) : std::nullopt;
+}
+
+absl::StatusOr<TableRow> LoadRow(const Stream& table, std::string_view part) {
+  if (!table.definition().load || part.size() < kSavedRowHeadBytes ||
+      ReadU64(part.substr(24)) > part.size() - kSavedRowHeadBytes) {
+    return absl::DataLossError("a saved row is cut off");
+  }
+  TableRow row{std::string(part.substr(kSavedRowHeadBytes, ReadU64(part.substr(24)))),
+               Position{ReadU64(part)}, Digest{ReadU64(part.substr(8))}, ReadU64(part.substr(16)),
+               nullptr};
+  part.remove_prefix(kSavedRowHeadBytes + row.key.size());
+  const absl::Status loaded = RunUserCode(AllowedCalls::kNone, [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(row.state, table.definition().load(part));
+    return absl::OkStatus();
+  });
+  if (!loaded.ok()) {
+    return absl::DataLossError(MessageOf(loaded));
+  }
+  return row;
+}
+
+}  // namespace engine::inline libhalo

@@ -1,0 +1,98 @@
+// ViewReader is the Reader of a view. In a write it also fills the footprint, and turns changes
+// into records. view_reader.cc reads, and view_reader_changes.cc tries a write's changes.
+
+#pragma once
+
+#include <map>
+
+#include "engine/tables/table_image.h"
+#include "engine/write/command.h"
+
+namespace engine::inline libhalo {
+
+// One thread. The arguments of its constructors must outlive it.
+class ViewReader final : public Reader {
+ public:
+  // It calls `clock` at most once, for the first call of `now`.
+  ViewReader(const Declarations& declared, const View& view, std::function<Timestamp()> clock = {})
+      : declared_(declared), view_(view), clock_(std::move(clock)) {}
+  ViewReader(const Declarations& declared, const DecideContext& context)
+      : declared_(declared), view_(context.view), now_(context.clock), context_(&context) {}
+
+  std::uint64_t Version(const Stream& table, std::string_view key) const override;
+  Checkpoint End(const Stream& stream) const override;
+  Timestamp now() const override { return now_ ? *now_ : now_.emplace(clock_()); }
+
+  const View& view() const { return view_; }
+  // An accessor cannot fail, so it notes its error here and returns nothing.
+  const absl::Status& error() const { return error_; }
+
+  // Runs the embedder's function and adds all its changes or none. Later reads see them,
+  // and they get a `tx` of their own. They must leave `spare_bytes` of the transaction free.
+  // REQUIRES: this is a write.
+  absl::Status Decide(absl::FunctionRef<Decision()> decide, std::size_t spare_bytes = 0);
+  // Adds a tombstone of an unused key that begins with `key`. REQUIRES: this is a write.
+  void AddPadding(const Stream& table, std::string key);
+  std::size_t bytes() const { return bytes_; }
+  std::vector<RecordDraft> TakeRecords() { return std::move(records_); }
+
+ private:
+  // What one decision has done so far.
+  struct Trial;
+
+  const void* FindState(const Stream& table, std::string_view key) const override;
+  void VisitStates(const Stream& table, std::string_view prefix,
+                   const StateVisitor& visit) const override;
+  void VisitRange(const Stream& of, IndexKey index_key, const Range& range,
+                  RowVisitor visit) const override;
+  std::size_t CountRange(const Stream& of, IndexKey index_key,
+                         std::string_view prefix) const override;
+
+  // These two return null after an error. The second refuses what has no keys.
+  const Place* Locate(const Stream& declared) const;
+  const Place* LocateRows(const Stream& declared) const;
+  void RequireCommitted(bool is_committed) const;
+  const TableRow* FindRow(const Place& table, std::string_view key) const;
+  void TrackPrefix(const Place& place, IndexKey index_key, std::string_view prefix) const;
+  // These two include the changes of this write.
+  TableTree::Snapshots RowsOf(const Place& table, std::string_view prefix) const;
+  IndexTree::Snapshots EntriesOf(const Place& index) const;
+  // It notes an error and returns no entries if the index is not complete.
+  IndexTree::Snapshots CompleteEntriesOf(const Place& index) const;
+
+  absl::Status Add(Change change, Trial& trial);
+  absl::Status TryRecord(const Place& table, const TableRow* before, const Record& record,
+                         Trial& trial);
+  absl::Status TryDerived(const TableSpec& table, const Record& event, Trial& trial);
+  absl::Status TryIndexes(Trial& trial);
+  void NoteIndexEntries(const TableSpec& table, const TableRow* before, const TableRow* after,
+                        Trial& trial);
+  void SetRow(const Place& place, std::string fact, const TableRow* before, TableRowPtr row,
+              Trial& trial);
+  absl::Status CheckUnique(const Trial& trial) const;
+
+  const Declarations& declared_;
+  const View& view_;
+  const std::function<Timestamp()> clock_;
+  mutable std::optional<Timestamp> now_;
+  const DecideContext* const context_ = nullptr;
+  mutable absl::Status error_;
+  // The keys are facts of the footprint. A null row stands for a removed key.
+  std::map<std::string, TableRowPtr, std::less<>> changed_;
+  std::vector<RecordDraft> records_;
+  std::map<StreamId, std::uint64_t> counts_;  // Of `records_`.
+  std::size_t bytes_ = 0;
+};
+
+// Fails unless this process knows what every row of the table is in its indexes.
+absl::Status CheckIndexesKnown(const TableImage& image);
+
+// Runs the embedder's function, and returns the first error of its reads, or else its own.
+absl::Status RunRead(const ViewReader& state, const ReadFunction& read);
+
+// Returns the fact of a row, or of the entry that it has under `index_key`. For a prefix of `key`,
+// it returns a prefix of the fact.
+std::string FactOf(const Place& place, std::optional<std::string_view> index_key,
+                   std::string_view key);
+
+}  // namespace engine::inline libhalo

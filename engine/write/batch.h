@@ -1,0 +1,195 @@
+// Batch: the commands of one commit, from the lock to the rows. Each gets its own `tx`.
+//
+// The pure part of the committer: judges commands in order against one view, puts conflicting
+// ones aside, and turns what was proposed into finished rows. Talks to no store.
+
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "engine/backend/journal.h"
+#include "engine/write/audit_debts.h"
+#include "engine/write/command.h"
+#include "engine/write/footprint.h"
+
+namespace engine::inline libhalo {
+
+class LineageWriter;
+
+struct BatchLimits {
+  // A batch takes no more commands once its rows reach this, by RowCost.
+  std::size_t bytes = kMaxTransactionBytes / 2;
+  std::size_t commands = 1024;
+};
+
+// A command that waits for, or is in, a transaction.
+struct PendingCommand {
+  // A transaction that ends without the command's answer moves it down this list, so no command is
+  // tried for ever. Each stage keeps the precautions of those above it.
+  enum class Stage {
+    kNew,          // It may be judged on a guess, in an optimistic transaction.
+    kMissed,       // One guess was wrong. It may be in one more.
+    kLocked,       // Its batch takes the lock before it is judged.
+    kAllKeysRead,  // Its batch had a late retry, so all retry keys are looked up first.
+    kRetried,      // Its transaction has failed. It is judged on committed rows, in a first round.
+    kAlone,        // It gets a transaction to itself, and fails if that does.
+  };
+
+  std::unique_ptr<Command> command;
+  std::string tenant = {};  // Tenants take turns in the queue.
+  Stage stage = Stage::kNew;
+  Duration arrived = {};  // By Clock::SinceBoot.
+  // It came after the store was asked for keys, so it may be a retry all the same.
+  bool is_key_unchecked = false;
+  // Why the store refused its audit entry in the last transaction, which it had alone.
+  absl::Status audit_refusal = absl::OkStatus();
+
+  // These describe the judgement that a conflict made void. While an earlier command of a batch
+  // changes what `last` names, to judge again would most likely be in vain: a queue for one key
+  // costs a judgement a commit, not one a commit and waiting command.
+  Footprint last = {};
+  bool shares_commit = false;
+  int deferrals = 0;  // How often a conflict has moved it to a later batch.
+};
+
+// Adds the command's key, and its fence unless that is there.
+void AddTerms(const Command& command, Question& question);
+
+// One thread; never blocks.
+class Batch {
+ public:
+  // `audit_health` is why the audit cannot be continued; then every command that wants an entry
+  // fails with it. `question` is what was asked under the lock for the commands to come.
+  // With `debts`, a proposal that outlives the audit owes its entry instead of failing.
+  Batch(const Catalogue& catalogue, const Question& question, StreamId audit_stream,
+        absl::Status audit_health, BatchLimits limits, const AuditDebts* debts = nullptr)
+      : catalogue_(catalogue),
+        question_(question),
+        audit_stream_(audit_stream),
+        audit_health_(std::move(audit_health)),
+        limits_(limits),
+        debts_(debts) {}
+
+  // Makes this the batch of an optimistic transaction. Its view is a guess, so Judge holds every
+  // answer, and assumes that fences hold. `earlier`, if not null, has committed, but the view may
+  // not show its rows yet.
+  void MakeOptimistic(const Batch* earlier);
+  // Lets `lineage`, if not null, put its record before the first command's rows.
+  void SetLineage(LineageWriter* lineage) { lineage_ = lineage; }
+
+  // Judges `pending` and keeps it, or hands it back:
+  //   kept      it proposed records; they are rows now
+  //   finished  it was past its deadline, or its fence does not hold, or it was answered before,
+  //             or proposed nothing, or proposed what the journal's limits refuse: it was told,
+  //             or its answer is held because the state is a guess or may lack a standby
+  //   deferred  it touches what an earlier command changed, or has its key, or there is no room:
+  //             `pending` belongs to the next batch
+  enum class Verdict { kKept, kFinished, kDeferred };
+  Verdict Judge(PendingCommand& pending, const View& view, const LockedState& state);
+
+  // Whether a deferred command may be judged in the next round, and waits only for this one.
+  bool WaitsForRound(const PendingCommand& pending) const;
+  // The commands that follow get a time that is one microsecond later.
+  // Their view must have all rows so far. REQUIRES: this round has kept a command.
+  void BeginRound();
+  bool has_later_rounds() const { return round_ > 0; }
+
+  const std::vector<Record>& rows() const { return rows_; }
+  const std::vector<KeptAnswer>& answers() const { return answers_; }
+  bool empty() const { return kept_.empty(); }
+  std::size_t size() const { return kept_.size(); }
+  bool IsFull() const { return kept_.size() >= limits_.commands || bytes_ >= limits_.bytes; }
+  bool holds_answers() const { return !held_.empty(); }
+  // Adds the keys and fences of the kept commands and the held answers.
+  void AddTermsTo(Question& question) const;
+  bool has_unchecked_keys() const;
+  // The earliest deadline of the kept commands and the held answers.
+  Deadline EarliestDeadline() const;
+  // How many were answered with what was kept, and refused because of it.
+  std::uint64_t repeated() const { return repeated_; }
+  std::uint64_t key_reused() const { return key_reused_; }
+  // How many commands were refused, or owe their entry, because the audit is unavailable.
+  std::uint64_t audit_errors() const { return audit_errors_; }
+
+  // Tells those whose deadline has passed that the outcome is unknown; the others are kept.
+  void FinishLate(const absl::Status& why);
+  // Ends every kept command with `outcome`.
+  void Finish(CommandOutcome::Kind kind, const absl::Status& why);
+  // Gives the kept commands back, unfinished.
+  std::vector<PendingCommand> TakeBack();
+  // Gives the held answers to their commands. REQUIRES: the transaction has committed.
+  void ReleaseAnswers();
+  // Discards the held answers and gives their commands back, unfinished.
+  std::vector<PendingCommand> TakeBackHeld();
+
+ private:
+  struct Kept {
+    PendingCommand pending;
+    std::size_t first_row;
+    std::size_t rows;
+  };
+
+  struct Held {
+    PendingCommand pending;
+    CommandOutcome::Kind kind;
+    absl::Status why;
+    Tx tx;
+    std::string answer;
+  };
+
+  // Whether the command's end is plain before it is judged.
+  std::optional<Verdict> JudgeTerms(PendingCommand& pending, const LockedState& state);
+  absl::Status JudgeFence(const Command& command, const LockedState& state) const;
+  std::optional<Verdict> JudgeKey(PendingCommand& pending, const LockedState& state);
+  Verdict AnswerFromState(PendingCommand& pending, const CommandOutcome& outcome,
+                          const LockedState& state);
+  Verdict Refuse(PendingCommand& pending, const CommandOutcome& outcome);
+  Verdict Hold(PendingCommand& pending, const CommandOutcome& outcome);
+  bool Conflicts(const Footprint& footprint) const;
+  bool ConflictsWithEarlierBatch(const Footprint& footprint) const;
+  Timestamp InRound(Timestamp time) const;
+  absl::Status CheckMayWrite(const Command& command, const Proposal& proposal) const;
+  Verdict Keep(PendingCommand& pending, Proposal proposal, const View& view,
+               const LockedState& state);
+  absl::Status Seal(Proposal proposal, const absl::Status& audit_health, const View& view,
+                    const LockedState& state);
+  absl::Status BeginBranch(const Proposal& proposal, const View& view, const LockedState& state);
+  absl::Status Owe(Proposal proposal, const LockedState& state);
+  std::vector<AuditDebts::Debt> OpenDebts(const View& view, std::size_t limit) const;
+  absl::Status SealDebts(const View& view, const LockedState& state);
+  absl::Status AppendEntry(const AuditDraft& draft, std::span<const Record> covers,
+                           const LockedState& state);
+  absl::Status AddAnswer(Command& command, std::size_t first_row);
+  absl::Status AppendRow(RecordDraft draft, const LockedState& state);
+  StreamTail& TailOf(StreamId stream);
+
+  const Catalogue& catalogue_;
+  const Question& question_;
+  const StreamId audit_stream_;
+  const absl::Status audit_health_;
+  const BatchLimits limits_;
+  const AuditDebts* const debts_;
+  LineageWriter* lineage_ = nullptr;
+  bool is_optimistic_ = false;
+  const Batch* earlier_ = nullptr;  // Only Judge looks at it.
+  int round_ = 0;
+  ChangedFacts changed_;  // By this round.
+  ChangedFacts changed_before_;
+  std::vector<StreamTail> tails_;  // As the rows so far leave them.
+  std::vector<Record> rows_;
+  std::vector<KeptAnswer> answers_;
+  std::vector<Kept> kept_;
+  std::vector<Held> held_;
+  std::uint64_t repeated_ = 0;
+  std::uint64_t key_reused_ = 0;
+  std::uint64_t audit_errors_ = 0;
+  std::size_t bytes_ = 0;
+  Tx tx_ = Tx::kBeforeFirst;  // Of the rows that are being added.
+};
+
+}  // namespace engine::inline libhalo

@@ -1,0 +1,1 @@
+cases += files('admission_test.cc', 'caller_test.cc')

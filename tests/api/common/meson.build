@@ -1,0 +1,1 @@
+cases += files('text_file_test.cc', 'workers_test.cc')

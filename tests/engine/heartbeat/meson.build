@@ -1,0 +1,1 @@
+engine_cases += files('heartbeat_test.cc', 'proof_test.cc', 'proven_test.cc', 'roster_test.cc')

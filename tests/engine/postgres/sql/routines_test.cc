@@ -1,0 +1,154 @@
+// The journal works through the routines, which its role must be allowed to execute.
+
+#include "engine/postgres/sql/routines.h"
+
+#include <future>
+
+#include <absl/strings/str_format.h>
+
+#include "engine/postgres/admin/inspect.h"
+#include "tests/engine/postgres/fixture.h"
+#include "tests/support/pgbouncer.h"
+#include "tests/support/poll.h"
+#include "tests/support/session.h"
+
+namespace engine::postgres::inline libhalo {
+namespace {
+
+class RoutinesTest : public PostgresTest {
+ protected:
+  // Writes and reads a row on a new engine, and returns whether that offers optimistic
+  // transactions.
+  static bool UsesRoutines(const std::string& at) {
+    Options options = OptionsFor(at);
+    options.streak_pause = std::chrono::seconds(20);
+    options.wake_ups = false;
+    const auto store = Open(support::Streams(), options).value();
+    const Record row = support::AppendOne(store->journal(), support::kEvents, "", "locked");
+    const Cursors before = {{support::kEvents, Position{Raw(row.position) - 1}}};
+    EXPECT_EQ(store->journal().ReadAfter(before, Soon()).value().rows.size(), 1U);
+    const auto transaction = store->journal().BeginOptimistic();
+    if (transaction != nullptr) {
+      support::RowBuilder rows(transaction->expected());
+      EXPECT_OK(transaction->Commit(rows.Add(support::kEvents, "", "x").rows(), Soon(), [] {}).why);
+    }
+    return transaction != nullptr;
+  }
+};
+
+TEST_F(RoutinesTest, ARoleWithoutExecuteIsRefusedAndToldTheCure) {
+  const std::string role = Value("select current_database()") + "_server";
+  const Options as_role = OptionsFor(url() + "&user=" + role);
+  Run("create role " + role + " login");
+  ASSERT_OK(Migrate(OptionsFor(url()), role));
+  const auto store = Open(support::Streams(), as_role).value();
+  const auto names_cure = testing::HasSubstr("Migrate(options, ROLE)");
+  Run("revoke execute on routine halo_append from public, " + role);
+  EXPECT_THAT(store->CheckReady(Soon()).ToString(),
+              testing::AllOf(testing::HasSubstr("execute on halo_append"), names_cure));
+  EXPECT_THAT(Open(support::Streams(), as_role),
+              support::StatusIs(absl::StatusCode::kPermissionDenied, names_cure));
+  EXPECT_THAT(Inspect(as_role).value().missing_rights,
+              testing::ElementsAre("execute on halo_append"));
+  Run("revoke execute on all routines in schema public from public, " + role);
+  EXPECT_THAT(store->journal().ReadAfter({}, Soon()).status(),
+              support::StatusIs(absl::StatusCode::kPermissionDenied, names_cure));
+
+  ASSERT_OK(Migrate(OptionsFor(url()), role));
+  EXPECT_OK(store->CheckReady(Soon()));
+  EXPECT_TRUE(UsesRoutines(as_role.url));
+  EXPECT_THAT(Inspect(as_role).value().missing_rights, testing::IsEmpty());
+}
+
+TEST_F(RoutinesTest, TheLockRoutineReadsWhatTheLastHolderCommitted) {
+  auto holder = Prepared("first");
+  const auto other = Open(support::Streams(), OptionsFor(url())).value();
+  auto state = std::async(std::launch::async, [&] {
+    const Question question{.after = support::FromTheStart()};
+    return other->journal().BeginAsking(question, Soon()).value()->Read(question).value();
+  });
+  EXPECT_TRUE(support::WaitFor(
+      [&] {
+        return HasLockWaiter() || state.wait_for(Duration::zero()) == std::future_status::ready;
+      },
+      Soon()));
+  EXPECT_OK(holder->Commit(Soon()).why);
+  EXPECT_EQ(state.get().last_tx, Tx{1});
+}
+
+TEST_F(RoutinesTest, ResponsesOfSchema6StayAndNewOnesAreCompressedInTheirRow) {
+  UseCluster(support::SharedCluster(), 6);
+  const auto store = [this](int tx) {
+    Run(
+        absl::StrFormat("insert into halo_idempotency values (sha256('%d'), sha256(''),"
+                        " repeat('response', 400)::bytea, %d, now())",
+                        tx, tx));
+  };
+  store(1);
+  ASSERT_OK(Migrate(OptionsFor(url())));
+  store(2);
+  EXPECT_EQ(Value("select count(*) from halo_idempotency"
+                  " where answer = repeat('response', 400)::bytea"),
+            "2");
+  EXPECT_EQ(Value("select pg_column_compression(answer) from halo_idempotency where tx = 2"),
+            Value("select min(method) from pg_settings, unnest(enumvals) method"
+                  " where name = 'default_toast_compression'"));
+  EXPECT_EQ(Value("select pg_relation_size(reltoastrelid) from pg_class"
+                  " where relname = 'halo_idempotency'"),
+            "0");
+}
+
+TEST_F(RoutinesTest, MigratingFromSchema5LetsTheLockHolderFinish) {
+  UseCluster(support::SharedCluster(), 5);
+  support::Session writer(url());
+  ASSERT_TRUE(writer.Run(std::string("begin; table halo_idempotency; ") + kLockTheJournal).ok);
+  auto migrated = std::async(std::launch::async, [this] {
+    return MigrateTo(EmbeddedMigrations(), OptionsFor(url()), "",
+                     {.lock = std::chrono::seconds(5)});
+  });
+  EXPECT_TRUE(support::WaitFor([this] { return HasLockWaiter(); }, Soon()));
+  EXPECT_TRUE(writer.Run("lock table halo_journal in row exclusive mode nowait").ok);
+  EXPECT_TRUE(writer.Run("rollback").ok);
+  EXPECT_OK(migrated.get());
+}
+
+TEST_F(RoutinesTest, TheyFollowARenamedSchemaAndPassOverOtherTablesOfTheSameName) {
+  Run("alter schema public rename to \"odd \"\"name\"; create schema public;"
+      " create table public.halo_journal (a int); alter database " +
+      Value("select current_database()") + " set search_path = public, \"odd \"\"name\"");
+  const auto pooler = support::PgBouncer::Start(support::SharedCluster()).value();
+  EXPECT_TRUE(UsesRoutines(url()));
+  EXPECT_TRUE(UsesRoutines(pooler->Through(url())));
+  EXPECT_EQ(Value("select count(*) from \"odd \"\"name\".halo_journal"), "4");
+}
+
+TEST_F(RoutinesTest, TheyLeaveNoSettingInThePoolersSession) {
+  const auto pooler = support::PgBouncer::Start(support::SharedCluster(), {.pool_size = 1}).value();
+  EXPECT_TRUE(UsesRoutines(pooler->Through(url())));
+  EXPECT_EQ(support::SqlValue(pooler->Through(url()),
+                              "select count(*) from pg_settings where source = 'session'"
+                              " and name <> 'application_name'")
+                .value(),
+            "0");
+}
+
+// Postgres plans a routine's statements when it first runs them, with the settings of that moment.
+TEST_F(RoutinesTest, TheyNeverScanTheJournal) {
+  Run("insert into halo_journal select 1, n, n, null, null, 0, now(), 0, 0, 'x'"
+      " from generate_series(1, 20) n; analyze halo_journal; alter database " +
+      Value("select current_database()") + " set enable_indexscan = off");
+  const std::string others_ended =
+      "select count(*) = 1 from pg_stat_activity where datname = current_database()";
+  const auto scans = [&] {
+    EXPECT_TRUE(support::WaitFor([&] { return Value(others_ended) == "t"; }, Soon()));
+    return Value("select seq_scan from pg_stat_user_tables where relname = 'halo_journal'");
+  };
+  const std::string before = scans();
+  EXPECT_TRUE(UsesRoutines(url()));
+  EXPECT_TRUE(
+      UsesRoutines(support::PgBouncer::Start(support::SharedCluster()).value()->Through(url())));
+  EXPECT_EQ(scans(), before);
+}
+
+}  // namespace
+}  // namespace engine::postgres::inline libhalo

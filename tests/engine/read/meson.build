@@ -1,0 +1,2 @@
+engine_cases += files('coalescer_loop_test.cc', 'coalescer_test.cc')
+store_cases += files('page_cache_test.cc')

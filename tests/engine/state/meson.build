@@ -1,0 +1,1 @@
+engine_cases += files('follower_test.cc', 'rebuild_test.cc')

@@ -1,0 +1,137 @@
+// Commands that conflict share a commit, in rounds.
+
+#include "tests/engine/write/committer_fixture.h"
+#include "tests/support/logs.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+class RoundsTest : public testing::Test, public CommitterFixture {
+ protected:
+  void SetUp() override {
+    Open();
+    Hold();
+  }
+  void Share(support::ToyBody body, std::optional<RetryKey> key = {}) {
+    Submit(std::move(body), {.key = std::move(key), .shares_commit = true});
+  }
+  void FailCommitsOf(std::string_view value) {
+    journal_.hooks.on_commit = [value](const std::vector<Record>& rows, const auto& commit) {
+      return rows[0].payload.view() == value ? CommitOutcome{.why = absl::InternalError("no")}
+                                             : commit();
+    };
+  }
+  std::vector<support::Ended> RunAll() {
+    Release();
+    return WaitForAll();
+  }
+};
+
+TEST_F(RoundsTest, ConflictsShareOneCommitWithRisingTimes) {
+  for (int i = 0; i < 5; ++i) {
+    Share(Increment("counter"), support::ToyKey(std::to_string(i)));
+  }
+  const std::vector<support::Ended> ended = RunAll();
+  EXPECT_EQ(committer_->counters().batches, 1U);
+  for (std::size_t i = 1; i < ended.size(); ++i) {
+    ASSERT_EQ(ended[i].tx, Tx{i + 1});
+    EXPECT_EQ(ended[i].answer, std::to_string(i + 1));
+    EXPECT_EQ(ended[i].records[0].previous, ended[i - 1].records[0].position);
+    EXPECT_GT(ended[i].records[0].at, ended[i - 1].records[0].at);
+  }
+  Share(Increment("counter"), support::ToyKey("2"));
+  EXPECT_EQ(WaitForAll().back().tx, Tx{3});
+  EXPECT_EQ(Values().at("counter"), "5");
+}
+
+TEST_F(RoundsTest, OrderTimeStandsWhileTheClockIsBehind) {
+  LockedState state = store_->journal().Begin(support::Soon()).value()->Read({}).value();
+  state.now.micros += 60'000'000;
+  const Question question;
+  Batch batch(journal_.catalogue(), question, support::kAudit, absl::OkStatus(), {});
+  for (const char* key : {"a", "b"}) {
+    PendingCommand pending{support::MakeToyCommand(Increment(key), 0, outcomes_)};
+    ASSERT_EQ(batch.Judge(pending, *follower_->view(), state), Batch::Verdict::kKept);
+    batch.BeginRound();
+  }
+  EXPECT_EQ(batch.rows().back().at, state.now);
+}
+
+TEST_F(RoundsTest, OtherCommandsSeeOnlyCommittedRows) {
+  Share(Increment("counter"));
+  Submit(Increment("counter"));
+  RunAll();
+  EXPECT_EQ(committer_->counters().batches, 2U);
+}
+
+TEST_F(RoundsTest, ALongQueueTakesSeveralCommits) {
+  for (int i = 0; i < 200; ++i) {
+    Share(Increment("counter"));
+  }
+  EXPECT_EQ(RunAll().back().answer, "200");
+  EXPECT_EQ(committer_->counters().batches, 2U);
+}
+
+TEST_F(RoundsTest, ARefusalIsJudgedAgainWhenTheCommitFails) {
+  FailCommitsOf("refused");
+  for (int i = 0; i < 5; ++i) {
+    Share(PutIfAbsent("name", "refused"));
+  }
+  Share(PutIfAbsent("name", "second"));
+  EXPECT_EQ(RunAll().back().answer, "created");
+}
+
+// Urgent commands stay ahead in the queue, so each of them begins a commit of its own.
+TEST_F(RoundsTest, ACommandOutlastsTheFailedCommitsOfUrgentOnes) {
+  FailCommitsOf("refused");
+  for (int i = 0; i < 5; ++i) {
+    Submit(PutIfAbsent("name", "refused"), {.is_urgent = true});
+  }
+  Share(PutIfAbsent("name", "second"));
+  EXPECT_EQ(RunAll().back().answer, "created");
+}
+
+TEST_F(RoundsTest, ALostReplyCountsEveryRoundOnce) {
+  journal_.hooks.on_commit = [](const auto& /*rows*/, const auto& commit) {
+    EXPECT_OK(commit().why);
+    return CommitOutcome{CommitOutcome::Kind::kUnknown, absl::UnknownError("lost")};
+  };
+  Share(Increment("counter"));
+  Share(Increment("counter"));
+  Share(PutIfAbsent("counter", "first"));
+  EXPECT_EQ(RunAll().back().answer, "there: 2");
+}
+
+TEST_F(RoundsTest, ARefusalFollowsTheViewThatShowsItsCause) {
+  std::shared_ptr<void> on_end(
+      nullptr, [this](void* /*nothing*/) { EXPECT_TRUE(Values().contains("name")); });
+  Share(PutIfAbsent("name", "first"));
+  Share([on_end = std::move(on_end)](support::ToyWork& work) { return work.Get("name"); });
+  EXPECT_EQ(RunAll().back().answer, "first");
+  committer_.reset();
+}
+
+TEST_F(RoundsTest, NoRoundFollowsARowThatCannotBeFolded) {
+  support::ExpectErrorLogs();
+  Share(PutIfAbsent("name", "undecodable"));
+  Share(PutIfAbsent("name", "second"));
+  EXPECT_EQ(RunAll().back().kind, CommandOutcome::Kind::kNothing);
+}
+
+TEST_F(RoundsTest, TheNextOptimisticBatchConflictsWithEveryRound) {
+  const LockedState state = store_->journal().Begin(support::Soon()).value()->Read({}).value();
+  const Question question;
+  Batch first(journal_.catalogue(), question, support::kAudit, absl::OkStatus(), {});
+  Batch next(journal_.catalogue(), question, support::kAudit, absl::OkStatus(), {});
+  const auto judge = [&](Batch& batch) {
+    PendingCommand pending{support::MakeToyCommand(Increment("counter"), 0, outcomes_)};
+    return batch.Judge(pending, *follower_->view(), state);
+  };
+  ASSERT_EQ(judge(first), Batch::Verdict::kKept);
+  first.BeginRound();
+  next.MakeOptimistic(&first);
+  EXPECT_EQ(judge(next), Batch::Verdict::kDeferred);
+}
+
+}  // namespace
+}  // namespace engine::inline libhalo
