@@ -12,14 +12,16 @@
 namespace embedding {
 namespace {
 
-TEST_F(EmbeddingTest, InstalledHeadersAreTheListedOnesAndIncludeNoOthers) {
+TEST_F(EmbeddingTest, InstalledHeadersAreTheListedOnesAndEachCompilesAlone) {
   Install();
   EXPECT_EQ(Shell(R"sh(find root/include -name '*.h' | sed 's,.*/halo/engine/,,' | sort)sh"),
             Shell(R"sh(sed '1,/^## Public headers/d' "$page" | grep -oP '[\w/]+\.h\b' | sort)sh"));
   Shell(R"sh(
-    { find root/include -name '*.h'; grep -oP '[\w/]+\.h\b' "$SOURCE/engine/README.md"; } |
-      sed -E 's,(.*engine/)?(.*),#include <engine/\2>,' |
-      g++ -std=c++20 -xc++ -E -o all.ii - $(pkg-config --cflags halo-engine)
+    diff <(cd "$SOURCE/engine" && ls *.h) <(cd root/include/halo/engine && ls *.h)
+    for header in $(find root/include -name '*.h' | sed 's,.*/halo/,,'); do
+      echo "#include <$header>" |
+        g++ -std=c++20 -Wall -Werror -xc++ -fsyntax-only - $(pkg-config --cflags halo-engine)
+    done
   )sh");
   EXPECT_THAT(Shell("pkg-config --cflags halo-engine"),
               testing::Not(testing::HasSubstr("HALO_MUTANTS")));

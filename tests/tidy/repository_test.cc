@@ -39,21 +39,20 @@ TEST_P(RepositoryTest, Keeps) {
 
 INSTANTIATE_TEST_SUITE_P(
     Rules, RepositoryTest,
-    testing::Values(Rule{"IncludeArrows", CheckIncludeArrows}, Rule{"ApiLayers", CheckApiLayers},
-                    Rule{"ApiBuildFiles", CheckApiBuildFiles},
-                    Rule{"SqlStaysInBackends", CheckSqlStaysInBackends},
-                    Rule{"HttpLibraryStaysInTransport", CheckHttpLibraryStaysInTransport},
-                    Rule{"BannedCalls", CheckBannedCalls},
-                    Rule{"LoopsOutliveTheirRange", CheckLoopsOutliveTheirRange},
-                    Rule{"GuardIds", CheckGuardIds},
-                    Rule{"NoUnfinishedWork", CheckNoUnfinishedWork},
-                    Rule{"LineLength", CheckLineLength}, Rule{"FileLength", CheckFileLength},
-                    Rule{"FunctionLength", CheckFunctionLength},
-                    Rule{"Suppressions", CheckSuppressions},
-                    Rule{"NoForeignPlaces", CheckNoForeignPlaces}, Rule{"Links", CheckLinks},
-                    Rule{"SourcesHaveTests", CheckSourcesHaveTests},
-                    Rule{"SourcesAreBuilt", CheckSourcesAreBuilt},
-                    Rule{"HeadersHavePragmaOnce", CheckHeadersHavePragmaOnce}),
+    testing::Values(
+        Rule{"IncludeArrows", CheckIncludeArrows}, Rule{"EngineRooms", CheckEngineRooms},
+        Rule{"ApiLayers", CheckApiLayers}, Rule{"ApiBuildFiles", CheckApiBuildFiles},
+        Rule{"SqlStaysInBackends", CheckSqlStaysInBackends},
+        Rule{"HttpLibraryStaysInTransport", CheckHttpLibraryStaysInTransport},
+        Rule{"BannedCalls", CheckBannedCalls},
+        Rule{"LoopsOutliveTheirRange", CheckLoopsOutliveTheirRange},
+        Rule{"GuardIds", CheckGuardIds}, Rule{"NoUnfinishedWork", CheckNoUnfinishedWork},
+        Rule{"LineLength", CheckLineLength}, Rule{"FileLength", CheckFileLength},
+        Rule{"FunctionLength", CheckFunctionLength}, Rule{"Suppressions", CheckSuppressions},
+        Rule{"NoForeignPlaces", CheckNoForeignPlaces}, Rule{"Links", CheckLinks},
+        Rule{"SourcesHaveTests", CheckSourcesHaveTests},
+        Rule{"SourcesAreBuilt", CheckSourcesAreBuilt},
+        Rule{"HeadersHavePragmaOnce", CheckHeadersHavePragmaOnce}),
     [](const testing::TestParamInfo<Rule>& rule) { return std::string(rule.param.name); });
 
 // A rule that looks at no file finds nothing: this one says that the tree was read.

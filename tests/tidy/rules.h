@@ -14,11 +14,16 @@ namespace tidy {
 
 using Violations = std::vector<std::string>;
 
-// rules_code.cc: who may know whom, and what nobody may call.
+// rules_arrows.cc: who may include whom.
 
 // Arrows point down: api -> projections -> schemas and engine -> engine/base. A backend is named
 // only by main files, tests and benches, so that each can be replaced by another.
 Violations CheckIncludeArrows(const SourceTree& tree);
+// Each folder of the engine has its arrows, and the top of the engine has only headers.
+Violations CheckEngineRooms(const SourceTree& tree);
+
+// rules_code.cc: what nobody may call.
+
 // libpqxx, libpq and SQL text stay in engine/postgres; tests and benches may talk to a server.
 Violations CheckSqlStaysInBackends(const SourceTree& tree);
 // Boost.Asio and Boost.Beast stay in the transport: its coroutines hold the one compiler fault

@@ -13,12 +13,12 @@
 namespace tidy {
 namespace {
 
-// A folder may include those before it. A new folder needs a place here, and there is room for 18.
+// A folder may include those before it. A new folder needs a place here.
 constexpr auto kApiFolders = std::to_array<std::string_view>(
-    {"common", "http", "http_client", "tracing", "identity", "spec_schema", "policy", "dispatch",
-     "resources", "feed", "openapi", "control", "server", "import", "mirror", "shadow", "cli",
-     "main"});
-static_assert(kApiFolders.size() <= 18);
+    {"common",  "http",    "http_client", "tracing",  "identity",  "spec_schema",
+     "policy",  "replica", "access",      "dispatch", "resources", "feed",
+     "openapi", "admin",   "control",     "console",  "server",    "import",
+     "mirror",  "shadow",  "cli",         "main"});
 
 // Returns the folder at `depth` of a path, where `api` has 0. It is empty if the file lies higher.
 std::string FolderAt(const std::string& path, int depth) {
@@ -26,16 +26,17 @@ std::string FolderAt(const std::string& path, int depth) {
   return std::ranges::distance(folders) > depth ? std::next(folders.begin(), depth)->string() : "";
 }
 
-// The empty name stands for the files at the top of api/control.
 bool MayIncludeInControl(const std::string& from, const std::string& to) {
-  static const std::set<std::pair<std::string, std::string>> kArrows = {
-      {"fleet", "releases"},      {"tokens", "people"},           {"requests", "controller"},
-      {"requests", "governance"}, {"controller", "budgets"},      {"controller", "governance"},
-      {"recovery", "governance"}, {"recovery", "service_tokens"}, {"erasure", "export"},
-      {"recovery", "kinds"}};
-  return from == to || to == "shared" || (to.empty() && from != "shared") || from == "console" ||
-         from == "enforcement" || (from == "erasure" && (to == "people" || to == "controller")) ||
-         kArrows.contains({from, to});
+  static const std::map<std::string, std::set<std::string>> kArrows = {
+      {"controller", {"budgets", "governance", "kills"}},
+      {"devices", {"releases"}},
+      {"enforcement", {"budgets", "devices", "service_tokens", "tokens"}},
+      {"erasure", {"audit", "controller", "people"}},
+      {"policy", {"audit"}},
+      {"recovery", {"governance", "kills", "service_tokens"}},
+      {"requests", {"controller", "governance"}},
+      {"tokens", {"people"}}};
+  return from == to || to == "shared" || (kArrows.contains(from) && kArrows.at(from).contains(to));
 }
 
 // Returns why `file` may not include `header`, or nothing.
@@ -45,12 +46,16 @@ std::string WhyForbidden(const std::string& file, const std::string& header) {
   if (std::ranges::find(kApiFolders, to) > std::ranges::find(kApiFolders, from)) {
     return "it is in a higher layer of api";
   }
-  if (from == "control" && (to == "resources" || to == "feed" || to == "openapi")) {
+  if ((from == "admin" || from == "control" || from == "console") &&
+      (to == "resources" || to == "feed" || to == "openapi")) {
     return "the control plane does not use the resource API";
   }
   if (from == "control" && to == from &&
       !MayIncludeInControl(FolderAt(file, 2), FolderAt(header, 2))) {
     return "no arrow joins these parts of api/control";
+  }
+  if (file.starts_with("api/cli/core/") && to == "cli" && FolderAt(header, 2) != "core") {
+    return "the core of the command line knows no command";
   }
   return "";
 }

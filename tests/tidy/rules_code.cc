@@ -13,86 +13,11 @@
 namespace tidy {
 namespace {
 
-constexpr std::array<std::string_view, 4> kBackends = {"engine/memory", "engine/file",
-                                                       "engine/sqlite", "engine/postgres"};
-
-bool Starts(std::string_view path, std::string_view folder) {
-  return path.size() > folder.size() && path.starts_with(folder) && path[folder.size()] == '/';
-}
-
-// The part of the tree that a path belongs to, in the terms of the arrows.
-std::string_view RoomOf(std::string_view path) {
-  for (const std::string_view backend : kBackends) {
-    if (Starts(path, backend)) {
-      return backend;
-    }
-  }
-  for (const std::string_view room :
-       {"engine/base", "engine/runtime", "engine/store", "engine", "migrations", "schemas",
-        "projections", "api", "tests", "bench"}) {
-    if (Starts(path, room)) {
-      return room;
-    }
-  }
-  return {};
-}
-
-// The rooms that a room may include beside itself.
-const std::vector<std::string_view>* RoomsBelow(std::string_view room) {
-  static const std::map<std::string_view, std::vector<std::string_view>> kBelow = {
-      {"engine/base", {}},
-      {"engine", {"engine/base"}},
-      {"engine/memory", {"engine", "engine/base"}},
-      {"engine/sqlite", {"engine", "engine/base", "engine/memory"}},
-      {"engine/file", {"engine", "engine/base", "engine/memory", "engine/sqlite"}},
-      {"engine/postgres", {"engine", "engine/base", "migrations"}},
-      {"engine/runtime", {"engine", "engine/base"}},
-      {"engine/store",
-       {"engine", "engine/base", "engine/runtime", "engine/memory", "engine/file",
-        "engine/postgres"}},
-      {"migrations", {"engine/base"}},
-      {"schemas", {"engine", "engine/base"}},
-      {"projections", {"schemas", "engine", "engine/base"}},
-      {"api", {"projections", "schemas", "engine", "engine/base", "engine/runtime", "migrations"}},
-  };
-  const auto found = kBelow.find(room);
-  return found == kBelow.end() ? nullptr : &found->second;
-}
-
-// Main files put a server together and so may name the backends.
+// Main files put a program together.
 bool IsMainFile(const SourceFile& file) {
   return file.IsUnder("api/main") || file.IsUnder("api/cli") || file.IsUnder("api/server") ||
          file.IsUnder("engine/examples") ||
          (file.IsUnder("api") && file.FileName().starts_with("main"));
-}
-
-bool IsBackend(std::string_view room) {
-  return std::find(kBackends.begin(), kBackends.end(), room) != kBackends.end();
-}
-
-std::optional<std::string> WrongArrow(const SourceFile& file, const Include& include) {
-  const std::string_view from = RoomOf(file.path);
-  const std::vector<std::string_view>* below = RoomsBelow(from);
-  // An example is built outside the tree, so it includes its own headers by their names.
-  if (!include.quoted || below == nullptr || include.path.ends_with("_generated.h") ||
-      (file.IsUnder("engine/examples") && include.path.find('/') == std::string::npos)) {
-    return std::nullopt;
-  }
-  const std::string_view to = RoomOf(include.path);
-  if (to.empty()) {
-    return absl::StrFormat("include \"%s\" from the root of the tree", include.path);
-  }
-  if (to == from || std::find(below->begin(), below->end(), to) != below->end()) {
-    return std::nullopt;
-  }
-  if (IsBackend(to) && (IsMainFile(file) || file.path == "engine/store.h")) {
-    return std::nullopt;
-  }
-  // The tools decode the streams that the library adds to a program's store.
-  if (file.IsUnder("api/cli") && include.path == "engine/store/own_streams.h") {
-    return std::nullopt;
-  }
-  return absl::StrFormat("%s may not include %s", std::string(from), include.path);
 }
 
 std::string Lower(std::string_view text) {
@@ -209,18 +134,6 @@ bool IsProduct(const SourceFile& file) {
 }
 
 }  // namespace
-
-Violations CheckIncludeArrows(const SourceTree& tree) {
-  Violations violations;
-  for (const SourceFile& file : tree.files) {
-    for (const Include& include : IncludesOf(file)) {
-      if (const auto wrong = WrongArrow(file, include)) {
-        violations.push_back(absl::StrFormat("%s:%d: %s", file.path, include.line, *wrong));
-      }
-    }
-  }
-  return violations;
-}
 
 Violations CheckSqlStaysInBackends(const SourceTree& tree) {
   Violations violations;

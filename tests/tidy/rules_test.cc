@@ -46,10 +46,41 @@ TEST(IncludeArrowsTest, PointDownOnly) {
               ElementsAre(StartsWith("projections/a.h:1:")));
   EXPECT_THAT(CheckIncludeArrows(Tree({{"api/a.h", "#include \"tests/support/logs.h\"\n"}})),
               ElementsAre(StartsWith("api/a.h:1:")));
-  EXPECT_THAT(CheckIncludeArrows(Tree({{"api/a.cc", "#include \"projections/b.h\"\n"},
-                                       {"projections/b.h", "#include \"engine/projection.h\"\n"},
-                                       {"engine/view.cc", "#include \"engine/base/check.h\"\n"}})),
-              IsEmpty());
+}
+
+TEST(IncludeArrowsTest, RunOneWayBetweenTheFoldersOfTheEngine) {
+  const auto allows = [](const std::string& file, const std::string& header) {
+    return CheckIncludeArrows(Tree({{file, "#include \"" + header + "\"\n"}})).empty();
+  };
+  for (const auto& [upper, lower] : {std::pair("api/feed/a.h", "projections/a.h"),
+                                     {"projections/a.h", "engine/state/a.h"},
+                                     {"engine/store/a.h", "engine/store.h"},
+                                     {"engine/store/a.h", "engine/tables/a.h"},
+                                     {"engine/runtime/a.h", "engine/write/a.h"},
+                                     {"engine/startup/a.h", "engine/state/a.h"},
+                                     {"engine/sqlite/a.h", "engine/backend/a.h"},
+                                     {"engine/postgres/a.h", "engine/postgres/admin/a.h"},
+                                     {"engine/postgres/pool/a.h", "engine/postgres/client/a.h"},
+                                     {"engine/backend/a.h", "engine/record.h"},
+                                     {"engine/table.h", "engine/record.h"},
+                                     {"engine/record.h", "engine/base/a.h"}}) {
+    EXPECT_TRUE(allows(upper, lower)) << upper << " " << lower;
+    EXPECT_FALSE(allows(lower, upper)) << lower << " " << upper;
+  }
+  EXPECT_FALSE(allows("engine/sqlite/a.cc", "engine/state/follower.h"));
+  EXPECT_FALSE(allows("engine/read/a.cc", "engine/write/a.h"));
+  EXPECT_FALSE(allows("engine/runtime/a.cc", "engine/store.h"));
+  EXPECT_FALSE(allows("api/replica/a.cc", "engine/store.h"));
+}
+
+TEST(EngineRoomsTest, ASourceNeedsAFolderWithArrows) {
+  EXPECT_THAT(CheckEngineRooms(Tree({{"engine/a.cc", ""},
+                                     {"engine/a.h", ""},
+                                     {"engine/new/a.h", ""},
+                                     {"engine/postgres/new/a.h", ""},
+                                     {"engine/postgres/sql/a.cc", ""}})),
+              ElementsAre(StartsWith("engine/a.cc:1:"), StartsWith("engine/new/a.h:1:"),
+                          StartsWith("engine/postgres/new/a.h:1:")));
 }
 
 TEST(ApiLayersTest, APathSaysWhatItsCodeMayInclude) {
@@ -61,15 +92,19 @@ TEST(ApiLayersTest, APathSaysWhatItsCodeMayInclude) {
                                  {"identity", "http"},
                                  {"feed", "resources"},
                                  {"control/scim", "dispatch"},
-                                 {"control/scim", "control"},
-                                 {"control", "control/shared"},
-                                 {"control/fleet", "control/releases"},
-                                 {"control/console", "control/tokens"},
+                                 {"dispatch", "access"},
+                                 {"access", "replica"},
+                                 {"control/recovery", "admin/kinds"},
+                                 {"control/kills", "control/shared"},
+                                 {"control/devices", "control/releases"},
+                                 {"console", "control/tokens"},
+                                 {"cli/store", "cli/core"},
                                  {"server", "control/scim"}}) {
     EXPECT_TRUE(allows(from, to)) << from << " " << to;
     EXPECT_FALSE(allows(to, from)) << to << " " << from;
   }
   EXPECT_FALSE(allows("control/scim", "resources"));
+  EXPECT_FALSE(allows("console", "feed"));
   EXPECT_FALSE(allows("feed", "control"));
   EXPECT_FALSE(allows("control/scim", "control/people"));
   EXPECT_FALSE(allows("http", "common/../server"));
@@ -97,8 +132,8 @@ TEST(IncludeArrowsTest, BackendsAreNamedByMainFilesOnly) {
   const std::string text = "#include \"engine/postgres/postgres.h\"\n";
   EXPECT_THAT(CheckIncludeArrows(Tree({{"api/resources/a.cc", text}})),
               ElementsAre(StartsWith("api/resources/a.cc:1:")));
-  EXPECT_THAT(CheckIncludeArrows(Tree({{"engine/follower.cc", text}})),
-              ElementsAre(StartsWith("engine/follower.cc:1:")));
+  EXPECT_THAT(CheckIncludeArrows(Tree({{"engine/state/a.cc", text}})),
+              ElementsAre(StartsWith("engine/state/a.cc:1:")));
   EXPECT_THAT(CheckIncludeArrows(Tree({{"engine/memory/a.cc", text}})),
               ElementsAre(StartsWith("engine/memory/a.cc:1:")));
   EXPECT_THAT(CheckIncludeArrows(Tree({{"api/server/main.cc", text},

@@ -31,7 +31,10 @@ std::vector<std::string> HeadersOf(const SourceTree& tree, const SourceFile& fil
   }
   std::vector<std::string> headers;
   for (const Include& include : IncludesOf(file)) {
-    if (include.quoted && FolderOf(include.path) == file.Folder()) {
+    // A public header, and the list of the command line's nouns, lie apart from their sources.
+    const bool lies_apart = include.path == "engine/" + Stem(file.FileName()) + ".h" ||
+                            include.path == "api/cli/core/nouns.h";
+    if (include.quoted && (lies_apart || FolderOf(include.path) == file.Folder())) {
       headers.push_back(include.path);
     }
   }
@@ -53,17 +56,25 @@ struct Covered {
 bool IsOnePlace(const std::string& folder, const std::string& other) {
   const auto is_behind_server = [](const std::string& path) {
     static const std::set<std::string> kBehindServer = {
-        "api/dispatch",  "api/feed",          "api/identity",       "api/policy/evidence",
-        "api/resources", "projections/fleet", "projections/people", "projections/scim"};
-    return path.starts_with("api/control") || path.starts_with("api/server") ||
-           kBehindServer.contains(path);
+        "api/access",          "api/console",         "api/dispatch",    "api/feed",
+        "api/identity",        "api/policy/evidence", "api/replica",     "api/resources",
+        "projections/devices", "projections/people",  "projections/scim"};
+    return path.starts_with("api/admin") || path.starts_with("api/control") ||
+           path.starts_with("api/server") || kBehindServer.contains(path);
+  };
+  // The layers of these folders are tested through the layers above them.
+  const auto are_in = [&](std::string_view parent) {
+    return folder.starts_with(parent) && other.starts_with(parent);
   };
   // The tests of the mirror and of the commands `import`, `export` and `doctor` run the programs.
   static const std::set<std::pair<std::string, std::string>> kParts = {
-      {"engine/file", "engine/sqlite"}, {"api/control/policy", "api/policy"},
-      {"api/main", "api/import"},       {"api/main", "api/mirror"},
-      {"api/main", "engine/postgres"},  {"api/cli/doctor", "engine/postgres"}};
+      {"api/control/policy", "api/policy"},
+      {"api/main", "api/import"},
+      {"api/main", "api/mirror"},
+      {"api/main", "engine/postgres/admin"},
+      {"api/cli/doctor", "engine/postgres/admin"}};
   return folder == other || other == "api/common" || kParts.contains({folder, other}) ||
+         are_in("engine/") || are_in("api/cli/") ||
          (is_behind_server(folder) && is_behind_server(other));
 }
 
