@@ -5,7 +5,6 @@
 
 #include <absl/strings/str_format.h>
 
-#include "engine/backend/stream_name.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
@@ -23,19 +22,50 @@ Follower::Follower(std::vector<std::unique_ptr<Projection>> projections)
 Follower::~Follower() = default;
 
 ViewPtr Follower::view() const {
-  MutexLock lock(published_mutex_);
-  return published_;
+  return publisher_.view();
+}
+
+ViewPtr Follower::ViewForWriters() const {
+  return publisher_.ViewForWriters();
 }
 
 std::string Follower::StreamName(StreamId stream) const {
-  MutexLock lock(published_mutex_);
-  return NameInCatalogue(catalogue_, stream);
+  return publisher_.StreamName(stream);
 }
 
 void Follower::SetObserver(Observer observer, ViewObserver view_observer) {
   MutexLock lock(door_);
   observer_ = std::move(observer);
-  view_observer_ = std::move(view_observer);
+  publisher_.SetObserver(std::move(view_observer));
+}
+
+void Follower::KeepLostHistory(Keeper keep, std::vector<StreamId> withheld) {
+  MutexLock lock(door_);
+  keep_ = std::move(keep);
+  publisher_.SetStreamsToWithhold(std::move(withheld));
+}
+
+void Follower::Withhold() {
+  MutexLock lock(door_);
+  publisher_.Withhold();
+  Publish();
+}
+
+void Follower::Release() {
+  MutexLock lock(door_);
+  publisher_.Release();
+  Publish();
+}
+
+void Follower::SetStoreCheck(StoreCheck check) {
+  MutexLock lock(door_);
+  publisher_.SetStoreCheck(std::move(check));
+  Publish();
+}
+
+void Follower::CheckStoreAgain() {
+  MutexLock lock(door_);
+  Publish();
 }
 
 bool Follower::Deliver(const News& news) {
@@ -246,6 +276,18 @@ void Follower::Rebuild(std::span<const StreamId> streams, const absl::Status& wh
   }
 }
 
+void Follower::RebuildDiverged(std::span<const StreamId> streams) {
+  std::function<void()> on_rebuild;
+  {
+    MutexLock lock(door_);
+    ForgetDiverged(streams);
+    on_rebuild = on_rebuild_;
+  }
+  if (on_rebuild) {
+    on_rebuild();
+  }
+}
+
 void Follower::SetOnRebuild(std::function<void()> on_rebuild) {
   MutexLock lock(door_);
   on_rebuild_ = std::move(on_rebuild);
@@ -278,37 +320,34 @@ void Follower::Forget(std::span<const StreamId> streams, const absl::Status& why
   Publish();
 }
 
+void Follower::ForgetDiverged(std::span<const StreamId> streams) {
+  if (!GUARD("follower.keeps-lost", keep_ == nullptr)) {
+    Publish();  // Rows of a backlog may be folded and in no view yet.
+    const ViewPtr dropped = publisher_.ViewForWriters();
+    publisher_.WithholdForLostHistory(*dropped);
+    keep_(dropped);
+  }
+  Forget(streams, absl::UnavailableError("the history in the store has diverged"));
+}
+
 void Follower::Publish() {
-  auto view = std::make_shared<View>();
+  View view;
   for (FollowedStream& followed : streams_) {
     if (followed.changed) {
       // A stopped stream keeps its last good image: Apply left the state as it was.
       followed.image = followed.projection->Publish();
       followed.changed = false;
     }
-    view->streams.push_back({followed.cursor.stream, followed.cursor.position,
-                             followed.cursor.digest, followed.tx, followed.at,
-                             followed.fold_version, followed.health, followed.rebuilding,
-                             followed.image, followed.has_skipped_rows, followed.is_partial});
-    if (followed.tx >= view->tx) {
-      view->tx = followed.tx;
-      view->at = followed.at;
+    view.streams.push_back({followed.cursor.stream, followed.cursor.position,
+                            followed.cursor.digest, followed.tx, followed.at, followed.fold_version,
+                            followed.health, followed.rebuilding, followed.image,
+                            followed.has_skipped_rows, followed.is_partial});
+    if (followed.tx >= view.tx) {
+      view.tx = followed.tx;
+      view.at = followed.at;
     }
   }
-  view->is_recovering = holds_ > 0;
-  if (check_store_) {
-    view->refusal = check_store_(*view);
-  }
-  const ViewPtr shown = WithoutWithheld(view);
-  {
-    MutexLock lock(published_mutex_);
-    published_ = shown;
-    for_writers_ = view;
-    backfill_ended_.SignalAll();
-  }
-  if (view_observer_) {
-    view_observer_(shown);
-  }
+  publisher_.Publish(std::move(view));
 }
 
 }  // namespace engine::inline libhalo

@@ -34,6 +34,7 @@
 #include "engine/state/projection.h"
 #include "engine/state/snapshot_header.h"
 #include "engine/state/view.h"
+#include "engine/state/view_publisher.h"
 
 namespace engine::inline libhalo {
 
@@ -49,7 +50,7 @@ class Follower {
   // Called with every view that is published, after the rows that it is newer by, under the door's
   // lock; view() shows it already. Where a stream starts over, the view is all there is: its rows
   // are folded elsewhere.
-  using ViewObserver = std::function<void(const ViewPtr&)>;
+  using ViewObserver = ViewPublisher::Observer;
 
   // Follows the streams of `projections`, each of which is in the catalogue once.
   explicit Follower(std::vector<std::unique_ptr<Projection>> projections);
@@ -156,7 +157,7 @@ class Follower {
   void Release();
   // From now on `check` gives each view its refusal, with which all its streams are withheld. It is
   // called like a Keeper. Call CheckStoreAgain when its result may have changed.
-  using StoreCheck = std::function<absl::Status(const View& view)>;
+  using StoreCheck = ViewPublisher::StoreCheck;
   void SetStoreCheck(StoreCheck check);
   void CheckStoreAgain();
 
@@ -190,7 +191,6 @@ class Follower {
   void Forget(std::span<const StreamId> streams, const absl::Status& why)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
   void ForgetDiverged(std::span<const StreamId> streams) ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
-  ViewPtr WithoutWithheld(const ViewPtr& view) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
   void Publish() ABSL_EXCLUSIVE_LOCKS_REQUIRED(door_);
 
   std::atomic<std::uint64_t> history_changes_ = 0;
@@ -199,20 +199,12 @@ class Follower {
   mutable Mutex door_;
   std::vector<FollowedStream> streams_ ABSL_GUARDED_BY(door_);
   Observer observer_ ABSL_GUARDED_BY(door_);
-  ViewObserver view_observer_ ABSL_GUARDED_BY(door_);
   bool judges_origin_ ABSL_GUARDED_BY(door_) = false;
   std::optional<Origin> origin_ ABSL_GUARDED_BY(door_);  // The life that is believed.
   std::uint64_t rebuilds_ ABSL_GUARDED_BY(door_) = 0;
   std::function<void()> on_rebuild_ ABSL_GUARDED_BY(door_);
-  StoreCheck check_store_ ABSL_GUARDED_BY(door_);
   Keeper keep_ ABSL_GUARDED_BY(door_);
-  std::vector<StreamId> withheld_ ABSL_GUARDED_BY(door_);
-  std::uint64_t holds_ ABSL_GUARDED_BY(door_) = 0;
-  mutable Mutex published_mutex_;
-  mutable CondVar backfill_ended_;
-  ViewPtr published_ ABSL_GUARDED_BY(published_mutex_);
-  ViewPtr for_writers_ ABSL_GUARDED_BY(published_mutex_);
-  Catalogue catalogue_ ABSL_GUARDED_BY(published_mutex_);
+  ViewPublisher publisher_;  // Its header says which of its functions need `door_`.
 };
 
 }  // namespace engine::inline libhalo

@@ -47,10 +47,7 @@ absl::Status Follower::Restore(const SnapshotHeader& header, const ReadState& re
 
 absl::Status Follower::Replay(Journal& journal, std::optional<Tx> through, Deadline deadline,
                               const std::function<void(std::uint64_t rows)>& progress) {
-  {
-    const MutexLock lock(published_mutex_);
-    catalogue_ = journal.catalogue();
-  }
+  publisher_.SetCatalogue(journal.catalogue());
   const MutexLock lock(door_);
   StreamLoader loader(std::move(streams_));
   absl::Status status = loader.Replay(
@@ -192,14 +189,7 @@ bool Follower::AdoptBackfill(FollowedStream& whole, absl::Status& status) {
 }
 
 absl::StatusOr<ViewPtr> Follower::AwaitBackfill(Deadline deadline) const {
-  const MutexLock lock(published_mutex_);
-  while (std::ranges::any_of(published_->streams, &StreamView::is_partial)) {
-    if (deadline.HasPassed()) {
-      return BackfillError();
-    }
-    backfill_ended_.WaitUntil(published_mutex_, deadline);
-  }
-  return published_;
+  return publisher_.AwaitBackfill(deadline);
 }
 
 }  // namespace engine::inline libhalo

@@ -64,6 +64,19 @@ TEST_F(FollowerTest, FoldsWhatIsNewAndPublishesIt) {
   EXPECT_EQ(before->tx, Tx::kBeforeFirst) << "a held view does not move";
 }
 
+TEST_F(FollowerTest, ADivergedStateIsKeptAndTheNamedStreamsAreWithheldUntilRelease) {
+  ViewPtr kept;
+  follower_.KeepLostHistory([&kept](ViewPtr dropped) { kept = std::move(dropped); }, {kThings});
+  AppendOne(journal(), kEvents, "", "1");
+  follower_.Deliver(ReadNews());
+  follower_.RebuildDiverged(std::vector{kEvents});
+  ASSERT_NE(kept, nullptr);
+  EXPECT_EQ(kept->Find(kEvents)->position, Position{1});
+  EXPECT_EQ(Things().health, RecoveringError());
+  follower_.Release();
+  EXPECT_OK(Things().health);
+}
+
 TEST_F(FollowerTest, AnEventLoopConfirmsOnlyWhatNeedsNoFolding) {
   EXPECT_TRUE(follower_.Confirm(ReadNews()));
   AppendOne(journal(), kThings, "a", "1");
