@@ -190,7 +190,7 @@ def cursors() -> Seeds:
 
 
 def postgres_url() -> Seeds:
-    for url in literals("engine/postgres/address_test.cc", having=rb"://|="):
+    for url in literals("engine/postgres/client/address_test.cc", having=rb"://|="):
         yield from (url, join(b"postgresql://halo:", b"@" + url.split(b"//")[-1].split(b"@")[-1]))
 
 
@@ -260,7 +260,7 @@ SEEDS: dict[str, Callable[[], Seeds]] = {
     "records": records,
     "format1": format1,
     "migration": lambda: [join(b"0001_init.sql", b"-- min-binary-schema: 1\n" + text)
-                          for text in literals("engine/postgres/migration_file_test.cc")],
+                          for text in literals("engine/postgres/sql/migration_file_test.cc")],
     "tar": tar,
     "import": halos_files,
     "audit_file": audit_file,
