@@ -5,18 +5,10 @@
 
 #include <absl/strings/str_format.h>
 
-#include "engine/audit/audit_cover.h"
-#include "engine/backend/append_check.h"
-#include "engine/base/check.h"
 #include "engine/base/guard.h"
-#include "engine/base/reason.h"
-#include "engine/base/status_macros.h"
-#include "engine/write/lineage_writer.h"
 
 namespace engine::inline libhalo {
 namespace {
-
-constexpr std::size_t kDebtsAtOnce = 1024;
 
 void Fail(Command& command, absl::Status why) {
   command.Finish({.kind = CommandOutcome::Kind::kFailed, .why = std::move(why)});
@@ -24,10 +16,6 @@ void Fail(Command& command, absl::Status why) {
 
 bool IsAlone(const PendingCommand& pending) {
   return pending.stage == PendingCommand::Stage::kAlone;
-}
-
-Timestamp StoreClockOf(const LockedState& state) {
-  return GUARD("committer.clock", !state.clock.has_value()) ? state.now : *state.clock;
 }
 
 }  // namespace
@@ -71,13 +59,9 @@ bool Batch::WaitsForRound(const PendingCommand& pending) const {
 
 void Batch::BeginRound() {
   changed_before_.Merge(std::exchange(changed_, {}));
-  ++round_;
-}
-
-// A report with the time of the stored one would be dropped. Order time still stands while the
-// clock is behind, because `as_of` tells such rows by that.
-Timestamp Batch::InRound(Timestamp time) const {
-  return {time.micros + (GUARD("rounds.later-time", false) ? 0 : round_)};
+  has_later_rounds_ = true;
+  // A report with the time of the stored one would be dropped.
+  builder_.AdvanceClock();
 }
 
 Batch::Verdict Batch::Refuse(PendingCommand& pending, const CommandOutcome& outcome) {
@@ -123,11 +107,12 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
   }
   Footprint footprint;
   footprint.CompareWith(&changed_);
-  const auto& tails = kept_.empty() ? state.tails : tails_;
-  const auto audit = std::ranges::find(tails, audit_stream_, &StreamTail::stream);
-  Proposal proposal = pending.command->Decide(
-      {view, std::max(state.now, InRound(StoreClockOf(state))), footprint,
-       InRound(StoreClockOf(state)), audit == tails.end() ? nullptr : &*audit, tails});
+  Proposal proposal = pending.command->Decide({.view = view,
+                                               .now = builder_.OrderTime(state),
+                                               .footprint = footprint,
+                                               .clock = builder_.ClockTime(state),
+                                               .audit_tail = builder_.AuditTail(state),
+                                               .tails = builder_.Tails(state)});
   footprint.CompareWith(nullptr);
   // A refusal rests on the view, which is committed state, only while nothing it read was changed
   // by an earlier command of this batch.
@@ -140,7 +125,7 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
     return Refuse(pending, {.kind = CommandOutcome::Kind::kFailed, .why = RecoveringError()});
   }
   if (proposal.records.empty() && !(proposal.audits_alone && proposal.audit) &&
-      (!proposal.seals_debts || OpenDebts(view, 1).empty())) {
+      !(proposal.seals_debts && builder_.HasOpenDebts(view))) {
     return AnswerFromState(pending, {.kind = CommandOutcome::Kind::kNothing}, state);
   }
   if (absl::Status may = CheckMayWrite(*pending.command, proposal); !may.ok()) {
@@ -194,7 +179,7 @@ std::optional<Batch::Verdict> Batch::JudgeKey(PendingCommand& pending, const Loc
     return std::nullopt;
   }
   const RetryKey& key = *command.retry_key();
-  if (std::ranges::find(answers_, key.key, &KeptAnswer::key) != answers_.end()) {
+  if (std::ranges::find(answers(), key.key, &KeptAnswer::key) != answers().end()) {
     return Verdict::kDeferred;  // Its twin is about to be committed.
   }
   const auto kept = std::ranges::find_if(state.answers, [&](const KeptAnswer& one) {
@@ -215,66 +200,16 @@ std::optional<Batch::Verdict> Batch::JudgeKey(PendingCommand& pending, const Loc
 
 Batch::Verdict Batch::Keep(PendingCommand& pending, Proposal proposal, const View& view,
                            const LockedState& state) {
-  const bool begins_branch =
-      kept_.empty() && lineage_ != nullptr && lineage_->IsDue(proposal, view, state);
-  if (begins_branch ? lineage_->IsBehind(view, state) : !kept_.empty() && proposal.detaches) {
+  const absl::Status& audit_health = audit_health_.ok() ? pending.audit_refusal : audit_health_;
+  const auto added = builder_.Add(*pending.command, std::move(proposal), audit_health, view, state);
+  if (!added.ok()) {
+    return Refuse(pending, {.kind = CommandOutcome::Kind::kFailed, .why = added.status()});
+  }
+  if (!added->has_value()) {
     return Verdict::kDeferred;
   }
-  if (kept_.empty()) {
-    tails_ = state.tails;
-  }
-  const Tx last = kept_.empty() ? state.last_tx : rows_.back().tx;
-  tx_ = GUARD_AGAINST("committer.own-number", true) || kept_.empty() ? Next(last) : last;
-  const std::size_t rows_before = rows_.size();
-  const std::size_t bytes_before = bytes_;
-  absl::Status sealed = begins_branch ? BeginBranch(proposal, view, state) : absl::OkStatus();
-  const std::size_t first_row = rows_.size();
-  const absl::Status& audit_health = audit_health_.ok() ? pending.audit_refusal : audit_health_;
-  if (sealed.ok()) {
-    sealed = Seal(std::move(proposal), audit_health, view, state);
-  }
-  if (sealed.ok() && pending.command->retry_key() != nullptr) {
-    sealed = AddAnswer(*pending.command, first_row);
-  }
-  if (sealed.ok()) {
-    kept_.push_back({std::move(pending), first_row, rows_.size() - first_row});
-    return Verdict::kKept;
-  }
-  rows_.resize(rows_before);
-  bytes_ = bytes_before;
-  tails_ = TailsAfter(catalogue_, state.tails, rows_);
-  if (absl::IsResourceExhausted(sealed) && ReasonOf(sealed) == Reason::kNone) {
-    if (!kept_.empty()) {
-      return Verdict::kDeferred;  // Too large for what room is left, perhaps not for a whole batch.
-    }
-    // Nor will it ever fit: whoever sent it must not think that it is a matter of waiting.
-    sealed = absl::InvalidArgumentError(std::string(sealed.message()));
-  }
-  return Refuse(pending, {.kind = CommandOutcome::Kind::kFailed, .why = std::move(sealed)});
-}
-
-absl::Status Batch::BeginBranch(const Proposal& proposal, const View& view,
-                                const LockedState& state) {
-  ASSIGN_OR_RETURN(RecordDraft record, lineage_->Draft(proposal, view, state));
-  return AppendRow(std::move(record), state);
-}
-
-absl::Status Batch::AddAnswer(Command& command, std::size_t first_row) {
-  const RetryKey& key = *command.retry_key();
-  std::string answer =
-      command.AnswerToKeep({.kind = CommandOutcome::Kind::kCommitted,
-                            .tx = tx_,
-                            .records = std::span<const Record>(rows_).subspan(first_row)});
-  bytes_ += AnswerCost(answer.size());
-  if (bytes_ > kMaxTransactionBytes) {
-    return absl::ResourceExhaustedError("the answer puts the transaction over its limit");
-  }
-  answers_.push_back({.key = key.key,
-                      .request = key.request,
-                      .answer = std::move(answer),
-                      .tx = tx_,
-                      .at = rows_.back().at});
-  return absl::OkStatus();
+  kept_.push_back({std::move(pending), **added});
+  return Verdict::kKept;
 }
 
 void Batch::AddTermsTo(Question& question) const {
@@ -301,115 +236,12 @@ Deadline Batch::EarliestDeadline() const {
   return earliest;
 }
 
-absl::Status Batch::Seal(Proposal proposal, const absl::Status& audit_health, const View& view,
-                         const LockedState& state) {
-  const bool is_audited = !GUARD("committer.audit", !proposal.audit.has_value());
-  if ((is_audited || proposal.seals_debts) && !audit_health.ok()) {
-    audit_errors_ += is_audited ? 1 : 0;
-    // An audit that is only being replayed after a failover is worth waiting for.
-    const bool may_owe = is_audited && debts_ != nullptr &&
-                         ReasonOf(audit_health) == Reason::kAuditUnavailable &&
-                         GUARD("committer.outlives-audit", proposal.outlives_audit);
-    return may_owe ? Owe(std::move(proposal), state) : audit_health;
-  }
-  const std::size_t first_row = rows_.size();
-  for (RecordDraft& draft : proposal.records) {
-    RETURN_IF_ERROR(AppendRow(std::move(draft), state));
-  }
-  if (proposal.seals_debts || is_audited) {
-    RETURN_IF_ERROR(SealDebts(view, state));
-  }
-  const auto covers = std::span<const Record>(rows_).subspan(first_row, proposal.records.size());
-  return is_audited ? AppendEntry(*proposal.audit, covers, state) : absl::OkStatus();
-}
-
-absl::Status Batch::Owe(Proposal proposal, const LockedState& state) {
-  for (RecordDraft& draft : proposal.records) {
-    draft.flags |= kAuditOwed;
-    RETURN_IF_ERROR(AppendRow(std::move(draft), state));
-  }
-  const AuditCover cover = CoverOf(std::span<const Record>(rows_).last(proposal.records.size()));
-  AuditDraft& entry = *proposal.audit;
-  entry.details[kCoverRecordsDetail] = FormatCover(cover, catalogue_);
-  entry.details[kCoverHashDetail] = cover.sha256;
-  entry.details[kOwedSinceDetail] = FormatTimestamp(StoreClockOf(state));
-  return AppendRow(debts_->Owe(entry, Next(TailOf(debts_->stream()).position)), state);
-}
-
-// The view does not show what this batch has sealed, so only one of its commands gets the debts.
-std::vector<AuditDebts::Debt> Batch::OpenDebts(const View& view, std::size_t limit) const {
-  if (debts_ == nullptr || debts_->Oldest(view, 1).empty() ||
-      !GUARD("committer.debts-once",
-             std::ranges::find(rows_, debts_->stream(), &Record::stream) == rows_.end())) {
-    return {};
-  }
-  return debts_->Oldest(view, limit);
-}
-
-absl::Status Batch::SealDebts(const View& view, const LockedState& state) {
-  for (AuditDebts::Debt& debt : OpenDebts(view, kDebtsAtOnce)) {
-    if (bytes_ >= limits_.bytes) {
-      break;
-    }
-    RETURN_IF_ERROR(AppendRow(std::move(debt.removal), state));
-    RETURN_IF_ERROR(AppendEntry(debt.entry, {}, state));
-  }
-  return absl::OkStatus();
-}
-
-absl::Status Batch::AppendEntry(const AuditDraft& draft, std::span<const Record> covers,
-                                const LockedState& state) {
-  const StreamTail& tail = TailOf(audit_stream_);
-  RecordDraft entry;
-  entry.stream = audit_stream_;
-  entry.payload = SealAuditEntry(draft, Next(tail.position), InRound(StoreClockOf(state)),
-                                 tail.last_payload.view(), covers, catalogue_);
-  return AppendRow(std::move(entry), state);
-}
-
-absl::Status Batch::AppendRow(RecordDraft draft, const LockedState& state) {
-  if (draft.payload.size() > kMaxRecordBytes || draft.key.size() > kMaxKeyBytes) {
-    return absl::InvalidArgumentError(
-        absl::StrFormat("a record of %d bytes is over the limit", draft.payload.size()));
-  }
-  bytes_ += RowCost(draft.key.size(), draft.payload.size());
-  if (bytes_ > kMaxTransactionBytes) {
-    return absl::ResourceExhaustedError("the records are over a transaction's limit");
-  }
-  StreamTail& tail = TailOf(draft.stream);
-  Record row;
-  row.stream = draft.stream;
-  row.position = Next(tail.position);
-  row.tx = tx_ = draft.begins_transaction ? Next(tx_) : tx_;
-  row.key = std::move(draft.key);
-  row.previous = draft.previous;
-  row.flags = draft.flags;
-  row.at = std::max(state.now, InRound(StoreClockOf(state)));
-  row.payload = Payload(draft.payload);
-  row.checksum = RowChecksum(row);
-  row.digest = ChainDigest(tail.digest, row.checksum);
-  tail.position = row.position;
-  tail.digest = row.digest;
-  tail.tx = row.tx;
-  tail.at = row.at;
-  if (draft.stream == audit_stream_) {
-    tail.last_payload = row.payload;
-  }
-  rows_.push_back(std::move(row));
-  return absl::OkStatus();
-}
-
-StreamTail& Batch::TailOf(StreamId stream) {
-  const auto tail = std::ranges::find(tails_, stream, &StreamTail::stream);
-  ENGINE_CHECK(tail != tails_.end());
-  return *tail;
-}
-
 void Batch::Finish(CommandOutcome::Kind kind, const absl::Status& why) {
   for (Kept& kept : kept_) {
     const bool written = kind == CommandOutcome::Kind::kCommitted;
-    const auto records = written ? std::span<const Record>(rows_).subspan(kept.first_row, kept.rows)
-                                 : std::span<const Record>();
+    const auto records =
+        written ? std::span<const Record>(rows()).subspan(kept.rows.first, kept.rows.count)
+                : std::span<const Record>();
     kept.pending.command->Finish({.kind = kind,
                                   .why = why,
                                   .tx = written ? records.back().tx : Tx::kBeforeFirst,

@@ -1,7 +1,8 @@
 // Batch: the commands of one commit, from the lock to the rows. Each gets its own `tx`.
 //
 // The pure part of the committer: judges commands in order against one view, puts conflicting
-// ones aside, and turns what was proposed into finished rows. Talks to no store.
+// ones aside, and holds back the answers that must wait for the commit. A TransactionBuilder turns
+// what was proposed into rows. Talks to no store.
 
 #pragma once
 
@@ -16,10 +17,9 @@
 #include "engine/write/audit_debts.h"
 #include "engine/write/command.h"
 #include "engine/write/footprint.h"
+#include "engine/write/transaction_builder.h"
 
 namespace engine::inline libhalo {
-
-class LineageWriter;
 
 struct BatchLimits {
   // A batch takes no more commands once its rows reach this, by RowCost.
@@ -70,17 +70,16 @@ class Batch {
         absl::Status audit_health, BatchLimits limits, const AuditDebts* debts = nullptr)
       : catalogue_(catalogue),
         question_(question),
-        audit_stream_(audit_stream),
         audit_health_(std::move(audit_health)),
-        limits_(limits),
-        debts_(debts) {}
+        max_commands_(limits.commands),
+        builder_(catalogue, audit_stream, debts, limits.bytes) {}
 
   // Makes this the batch of an optimistic transaction. Its view is a guess, so Judge holds every
   // answer, and assumes that fences hold. `earlier`, if not null, has committed, but the view may
   // not show its rows yet.
   void MakeOptimistic(const Batch* earlier);
   // Lets `lineage`, if not null, put its record before the first command's rows.
-  void SetLineage(LineageWriter* lineage) { lineage_ = lineage; }
+  void SetLineage(LineageWriter* lineage) { builder_.SetLineage(lineage); }
 
   // Judges `pending` and keeps it, or hands it back:
   //   kept      it proposed records; they are rows now
@@ -97,13 +96,13 @@ class Batch {
   // The commands that follow get a time that is one microsecond later.
   // Their view must have all rows so far. REQUIRES: this round has kept a command.
   void BeginRound();
-  bool has_later_rounds() const { return round_ > 0; }
+  bool has_later_rounds() const { return has_later_rounds_; }
 
-  const std::vector<Record>& rows() const { return rows_; }
-  const std::vector<KeptAnswer>& answers() const { return answers_; }
+  const std::vector<Record>& rows() const { return builder_.rows(); }
+  const std::vector<KeptAnswer>& answers() const { return builder_.answers(); }
   bool empty() const { return kept_.empty(); }
   std::size_t size() const { return kept_.size(); }
-  bool IsFull() const { return kept_.size() >= limits_.commands || bytes_ >= limits_.bytes; }
+  bool IsFull() const { return kept_.size() >= max_commands_ || builder_.IsFull(); }
   bool holds_answers() const { return !held_.empty(); }
   // Adds the keys and fences of the kept commands and the held answers.
   void AddTermsTo(Question& question) const;
@@ -114,7 +113,7 @@ class Batch {
   std::uint64_t repeated() const { return repeated_; }
   std::uint64_t key_reused() const { return key_reused_; }
   // How many commands were refused, or owe their entry, because the audit is unavailable.
-  std::uint64_t audit_errors() const { return audit_errors_; }
+  std::uint64_t audit_errors() const { return builder_.audit_errors(); }
 
   // Tells those whose deadline has passed that the outcome is unknown; the others are kept.
   void FinishLate(const absl::Status& why);
@@ -130,8 +129,7 @@ class Batch {
  private:
   struct Kept {
     PendingCommand pending;
-    std::size_t first_row;
-    std::size_t rows;
+    TransactionBuilder::RowRange rows;
   };
 
   struct Held {
@@ -152,44 +150,24 @@ class Batch {
   Verdict Hold(PendingCommand& pending, const CommandOutcome& outcome);
   bool Conflicts(const Footprint& footprint) const;
   bool ConflictsWithEarlierBatch(const Footprint& footprint) const;
-  Timestamp InRound(Timestamp time) const;
   absl::Status CheckMayWrite(const Command& command, const Proposal& proposal) const;
   Verdict Keep(PendingCommand& pending, Proposal proposal, const View& view,
                const LockedState& state);
-  absl::Status Seal(Proposal proposal, const absl::Status& audit_health, const View& view,
-                    const LockedState& state);
-  absl::Status BeginBranch(const Proposal& proposal, const View& view, const LockedState& state);
-  absl::Status Owe(Proposal proposal, const LockedState& state);
-  std::vector<AuditDebts::Debt> OpenDebts(const View& view, std::size_t limit) const;
-  absl::Status SealDebts(const View& view, const LockedState& state);
-  absl::Status AppendEntry(const AuditDraft& draft, std::span<const Record> covers,
-                           const LockedState& state);
-  absl::Status AddAnswer(Command& command, std::size_t first_row);
-  absl::Status AppendRow(RecordDraft draft, const LockedState& state);
-  StreamTail& TailOf(StreamId stream);
 
   const Catalogue& catalogue_;
   const Question& question_;
-  const StreamId audit_stream_;
   const absl::Status audit_health_;
-  const BatchLimits limits_;
-  const AuditDebts* const debts_;
-  LineageWriter* lineage_ = nullptr;
+  const std::size_t max_commands_;
+  TransactionBuilder builder_;
   bool is_optimistic_ = false;
   const Batch* earlier_ = nullptr;  // Only Judge looks at it.
-  int round_ = 0;
+  bool has_later_rounds_ = false;
   ChangedFacts changed_;  // By this round.
   ChangedFacts changed_before_;
-  std::vector<StreamTail> tails_;  // As the rows so far leave them.
-  std::vector<Record> rows_;
-  std::vector<KeptAnswer> answers_;
   std::vector<Kept> kept_;
   std::vector<Held> held_;
   std::uint64_t repeated_ = 0;
   std::uint64_t key_reused_ = 0;
-  std::uint64_t audit_errors_ = 0;
-  std::size_t bytes_ = 0;
-  Tx tx_ = Tx::kBeforeFirst;  // Of the rows that are being added.
 };
 
 }  // namespace engine::inline libhalo
