@@ -131,7 +131,7 @@ absl::Status Commit(engine::Committer& committer, const Proposer& propose,
 absl::Status CommitAudit(engine::Committer& committer, const engine::AuditDraft& entry,
                          engine::Deadline deadline) {
   const auto propose = [&entry](const engine::DecideContext&) {
-    return engine::Proposal{.records = {}, .audit = entry, .audits_alone = true};
+    return engine::Proposal{.records = {}, .audit = entry, .handling = {.audits_alone = true}};
   };
   return Commit(committer, propose, deadline);
 }

@@ -66,7 +66,7 @@ class MutationCommand final : public engine::Command {
       audit->request_id = call_.request->id();
       AddReason(call_, *audit);
     }
-    decision_.proposal.outlives_audit |= decision_.outlives_audit;
+    decision_.proposal.handling.outlives_audit |= decision_.outlives_audit;
     return std::move(decision_.proposal);
   }
 

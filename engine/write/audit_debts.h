@@ -1,6 +1,6 @@
 // AuditDebts stores the audit entries of changes that were committed while the audit log was
-// unavailable (Proposal::outlives_audit). A debt commits with its change, and it is removed in the
-// transaction that appends its entry, so each entry is sealed exactly once.
+// unavailable (SpecialHandling::outlives_audit). A debt commits with its change, and it is removed
+// in the transaction that appends its entry, so each entry is sealed exactly once.
 
 #pragma once
 

@@ -121,11 +121,12 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
     pending.shares_commit = proposal.shares_commit;
     return Verdict::kDeferred;
   }
-  if (GUARD_AGAINST("committer.recovering", view.is_recovering && !proposal.outlives_audit)) {
+  if (GUARD_AGAINST("committer.recovering",
+                    view.is_recovering && !proposal.handling.outlives_audit)) {
     return Refuse(pending, {.kind = CommandOutcome::Kind::kFailed, .why = RecoveringError()});
   }
-  if (proposal.records.empty() && !(proposal.audits_alone && proposal.audit) &&
-      !(proposal.seals_debts && builder_.HasOpenDebts(view))) {
+  if (proposal.records.empty() && !(proposal.handling.audits_alone && proposal.audit) &&
+      !(proposal.handling.seals_debts && builder_.HasOpenDebts(view))) {
     return AnswerFromState(pending, {.kind = CommandOutcome::Kind::kNothing}, state);
   }
   if (absl::Status may = CheckMayWrite(*pending.command, proposal); !may.ok()) {
@@ -164,7 +165,8 @@ absl::Status Batch::JudgeFence(const Command& command, const LockedState& state)
 absl::Status Batch::CheckMayWrite(const Command& command, const Proposal& proposal) const {
   for (const RecordDraft& draft : proposal.records) {
     const auto spec = std::ranges::find(catalogue_, draft.stream, &StreamSpec::id);
-    const bool fenced = spec != catalogue_.end() && spec->fenced && !proposal.repeats_lost_writes;
+    const bool fenced =
+        spec != catalogue_.end() && spec->fenced && !proposal.handling.repeats_lost_writes;
     if (!GUARD("committer.fenced-stream", !fenced || command.fence() != nullptr)) {
       return absl::FailedPreconditionError(
           absl::StrFormat("writes to stream %s require a lease", spec->name));

@@ -33,23 +33,29 @@ struct RecordDraft {
   bool begins_transaction = false;
 };
 
-// What a command wants done. Empty: nothing to write (a refusal, or a no-op).
-struct Proposal {
-  std::vector<RecordDraft> records;
-  std::optional<AuditDraft> audit;
+// The ways in which a proposal can depart from an ordinary write. The server and its tools need
+// them. A write of the library sets none.
+struct SpecialHandling {
   // While only the audit is unavailable, the records commit with the flag kAuditOwed instead of
-  // being refused, and the entry follows later (engine/audit_debts.h). Only such proposals pass
-  // while the follower withholds streams (View::is_recovering).
+  // being refused, and the entry follows later (engine/write/audit_debts.h). Only such proposals
+  // pass while the follower withholds streams (View::is_recovering).
   bool outlives_audit = false;
-  // Appends the entries that are owed, as every proposal with `audit` does. It needs no records.
+  // Appends the entries that are owed, as every audited proposal does. It needs no records.
   bool seals_debts = false;
-  // Appends `audit` even without records, for an event such as a denied request.
+  // Appends the audit entry even without records, for an event such as a denied request.
   bool audits_alone = false;
   // The records repeat writes that the store has lost, so a fenced stream takes them without a
   // term. The term that made them is over.
   bool repeats_lost_writes = false;
   // Gives the store a new id, in a lineage record. It needs another record, or an audit entry.
   bool detaches = false;
+};
+
+// What a command wants done. Empty: nothing to write (a refusal, or a no-op).
+struct Proposal {
+  std::vector<RecordDraft> records;
+  std::optional<AuditDraft> audit;
+  SpecialHandling handling = {};
   // After a conflict, Decide may be called again with a view that has the batch's uncommitted rows.
   // Finish then waits for their commit. Set it only if Decide has no effect outside the command.
   bool shares_commit = false;

@@ -15,9 +15,9 @@ bool LineageWriter::IsDue(const Proposal& proposal, const View& view,
   }
   // Kills must go on even if damage hides the store's id.
   if (absl::IsDataLoss(stream->health) && stream->position == Position::kBeforeFirst) {
-    return proposal.detaches;
+    return proposal.handling.detaches;
   }
-  return proposal.detaches || !committed_ ||
+  return proposal.handling.detaches || !committed_ ||
          GUARD_AGAINST("lineage.new-incarnation", committed_->first != state.news.origin) ||
          GUARD_AGAINST("lineage.after-loss", committed_->second != count_losses_());
 }
@@ -32,7 +32,7 @@ absl::StatusOr<RecordDraft> LineageWriter::Draft(const Proposal& proposal, const
                                                  const LockedState& state) {
   const StreamId stream = options_.format.stream;
   const absl::Status& health = view.Find(stream)->health;
-  if (!health.ok() && (!absl::IsDataLoss(health) || proposal.detaches)) {
+  if (!health.ok() && (!absl::IsDataLoss(health) || proposal.handling.detaches)) {
     return health;
   }
   Branch branch = Lineage::In(view, stream).newest();
@@ -40,9 +40,9 @@ absl::StatusOr<RecordDraft> LineageWriter::Draft(const Proposal& proposal, const
   if (branch.store_id.empty() && options_.inherited_id) {
     branch.store_id = options_.inherited_id();
   }
-  if (branch.store_id.empty() || proposal.detaches) {
+  if (branch.store_id.empty() || proposal.handling.detaches) {
     branch.store_id = NewUuidV7(state.now, SystemRandom());
-    branch.is_detached = proposal.detaches;
+    branch.is_detached = proposal.handling.detaches;
   }
   branch.finished_level = kLineageLevel;
   drafted_.emplace(state.news.origin, count_losses_());

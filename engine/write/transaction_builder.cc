@@ -31,7 +31,7 @@ absl::StatusOr<std::optional<TransactionBuilder::RowRange>> TransactionBuilder::
   const bool is_first = rows_.empty();
   const bool begins_branch =
       is_first && lineage_ != nullptr && lineage_->IsDue(proposal, view, state);
-  if (begins_branch ? lineage_->IsBehind(view, state) : !is_first && proposal.detaches) {
+  if (begins_branch ? lineage_->IsBehind(view, state) : !is_first && proposal.handling.detaches) {
     return std::nullopt;
   }
   if (is_first) {
@@ -93,19 +93,19 @@ absl::Status TransactionBuilder::BeginBranch(const Proposal& proposal, const Vie
 absl::Status TransactionBuilder::Seal(Proposal proposal, const absl::Status& audit_health,
                                       const View& view, const LockedState& state) {
   const bool is_audited = GUARD_AGAINST("committer.audit", proposal.audit.has_value());
-  if ((is_audited || proposal.seals_debts) && !audit_health.ok()) {
+  if ((is_audited || proposal.handling.seals_debts) && !audit_health.ok()) {
     audit_errors_ += is_audited ? 1 : 0;
     // An audit that is only being replayed after a failover is worth waiting for.
     const bool may_owe = is_audited && debts_ != nullptr &&
                          ReasonOf(audit_health) == Reason::kAuditUnavailable &&
-                         GUARD("committer.outlives-audit", proposal.outlives_audit);
+                         GUARD("committer.outlives-audit", proposal.handling.outlives_audit);
     return may_owe ? Owe(std::move(proposal), state) : audit_health;
   }
   const std::size_t first_row = rows_.size();
   for (RecordDraft& draft : proposal.records) {
     RETURN_IF_ERROR(AppendRow(std::move(draft), state));
   }
-  if (proposal.seals_debts || is_audited) {
+  if (proposal.handling.seals_debts || is_audited) {
     RETURN_IF_ERROR(SealDebts(view, state));
   }
   const auto covers = std::span<const Record>(rows_).subspan(first_row, proposal.records.size());

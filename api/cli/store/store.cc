@@ -139,7 +139,9 @@ engine::Proposal ProposeDetach(const DetachFlags& flags, const std::string& form
   if (!flags.reason.empty()) {
     entry.details["reason"] = flags.reason;
   }
-  return {.records = {}, .audit = std::move(entry), .audits_alone = true, .detaches = true};
+  return {.records = {},
+          .audit = std::move(entry),
+          .handling = {.audits_alone = true, .detaches = true}};
 }
 
 absl::Status DetachProgramStore(engine::Engine& engine, const engine::Proposal& proposal,

@@ -200,7 +200,7 @@ absl::Status AuditMonitor::SealDebts() {
     return absl::UnavailableError("the audit is not verified to its end");
   }
   const auto seal = [](const engine::DecideContext&) {
-    return engine::Proposal{.records = {}, .audit = {}, .seals_debts = true};
+    return engine::Proposal{.records = {}, .audit = {}, .handling = {.seals_debts = true}};
   };
   return Commit(store_.committer(), seal, deadline);
 }

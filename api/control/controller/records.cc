@@ -45,7 +45,7 @@ absl::StatusOr<engine::Proposal> ProposeControllerKill(const Kill& kill,
   engine::Proposal proposal = projections::ProposeKill(
       {.name = kill.experiment, .by = "halo-controller", .reason = kill.reason}, *list,
       context.footprint, projections::OwnTimeOfKill(context));
-  proposal.outlives_audit = proposal.audit.has_value();
+  proposal.handling.outlives_audit = proposal.audit.has_value();
   return proposal;
 }
 

@@ -78,7 +78,7 @@ class DlpCommand final : public engine::Command {
   engine::Deadline deadline() const override { return deadline_; }
   const engine::RetryKey* retry_key() const override { return &key_; }
   engine::Proposal Decide(const engine::DecideContext& /*context*/) override {
-    return {.records = {}, .audit = entry_, .audits_alone = true};
+    return {.records = {}, .audit = entry_, .handling = {.audits_alone = true}};
   }
   std::string AnswerToKeep(const engine::CommandOutcome& /*outcome*/) override {
     return EncodeAnswer(NoContent());

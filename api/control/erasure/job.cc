@@ -244,7 +244,7 @@ class ErasureJob {
       }
     }
     decision.proposal.audit = std::move(entry);
-    decision.proposal.outlives_audit = true;
+    decision.proposal.handling.outlives_audit = true;
     return decision;
   }
 

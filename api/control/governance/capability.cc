@@ -67,7 +67,7 @@ absl::StatusOr<StepDecision> DecideIncidentFreeze(const Call& call, bool is_froz
                                          is_frozen ? CanonicalJson(body) : "", context, term));
     decision.proposal.audit = AuditDraftOf(call, is_frozen ? "freeze.on" : "freeze.off",
                                            policy::kIncidentFreeze, {{"reason", reason}});
-    decision.proposal.outlives_audit = is_frozen;
+    decision.proposal.handling.outlives_audit = is_frozen;
   }
   return decision;
 }

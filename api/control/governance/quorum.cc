@@ -165,7 +165,7 @@ std::optional<StepDecision> Ballot::RefuseApprover(const Call& call, const std::
   return StepDecision{ControlError(403, why),
                       {.records = {},
                        .audit = AuditDraftOf(call, action, target, {{"why", why}}),
-                       .audits_alone = true}};
+                       .handling = {.audits_alone = true}}};
 }
 
 bool Ballot::Add(const Caller& caller, const std::string& offered_ticket, engine::Timestamp now) {

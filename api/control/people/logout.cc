@@ -16,7 +16,7 @@ absl::StatusOr<engine::Proposal> ProposeLogout(const Call& call, const Cookie& s
   return engine::Proposal{.records = {DraftSessionsEnd(*revocations, CanonicalUser(session.user),
                                                        session.user, context)},
                           .audit = AuditDraftOf(call, "logout", ""),
-                          .outlives_audit = true};
+                          .handling = {.outlives_audit = true}};
 }
 
 Response LogOut(Store& store, const Sessions& sessions, Call call) {

@@ -127,7 +127,7 @@ absl::Status Sessions::Stamp(Call& call, Cookie& session) const {
         .audit = AuditDraftOf(call, "login", "",
                               {{"admin", call.caller.is_admin ? "true" : "false"},
                                {"roles", JoinTexts(RoleNames(call.caller))}}),
-        .audits_alone = true};
+        .handling = {.audits_alone = true}};
   };
   const absl::Status status = Commit(store_.committer(), propose, call.request->deadline());
   // A broken audit must not lock out those who have to kill or revoke something.

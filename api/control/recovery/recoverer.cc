@@ -78,7 +78,7 @@ class DenialCommand final : public engine::Command {
                               .lost_at = context.now};
       proposal.records.push_back((*list)->Draft(lifting, context.footprint));
     }
-    proposal.outlives_audit = true;
+    proposal.handling.outlives_audit = true;
     return proposal;
   }
 
@@ -292,7 +292,7 @@ absl::Status Recoverer::Write(const Proposer& propose) {
       proposal = engine::Proposal();
     }
     RETURN_IF_ERROR(proposal.status());
-    proposal->outlives_audit = true;
+    proposal->handling.outlives_audit = true;
     return proposal;
   };
   return is_stopping_ ? absl::CancelledError("the server is stopping")

@@ -306,7 +306,7 @@ absl::StatusOr<engine::Proposal> ProposeAgain(const projections::LostWrite& writ
   details[kOriginalTime] = write.at.micros == 0 ? "" : engine::FormatTimestamp(write.at);
   details["reason"] = write.reason;
   std::erase_if(details, [](const auto& detail) { return detail.second.empty(); });
-  proposal.repeats_lost_writes = true;
+  proposal.handling.repeats_lost_writes = true;
   return proposal;
 }
 

@@ -16,7 +16,7 @@ absl::Status ConfirmRestore(Store& store, const std::string& location,
                             const engine::AuditDraft& entry) {
   const auto propose = [&entry](const engine::DecideContext& /*context*/) {
     return engine::Proposal{
-        .records = {}, .audit = entry, .outlives_audit = true, .audits_alone = true};
+        .records = {}, .audit = entry, .handling = {.outlives_audit = true, .audits_alone = true}};
   };
   const absl::Status audited = Commit(store.committer(), propose, StepDeadline());
   // A damaged audit must not hold the store for good.

@@ -83,7 +83,7 @@ class ScimWrite {
       proposal.audit = AuditDraftOf(call_, "scim.user.revoke", outcome_.target,
                                     {{"id", outcome_.details["id"]}});
       proposal.audit->details.insert(outcome_.details.extract("previousUserName"));
-      proposal.outlives_audit = true;
+      proposal.handling.outlives_audit = true;
     } else {
       proposal.audit = AuditDraftOf(call_, route_.action, outcome_.target, outcome_.details);
       std::ranges::move(outcome_.records, std::back_inserter(proposal.records));

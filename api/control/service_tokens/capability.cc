@@ -208,7 +208,7 @@ absl::StatusOr<StepDecision> DecideServiceTokenEnd(const Call& call, const std::
     decision.proposal.audit = AuditDraftOf(
         call, "service-token.revoke", id,
         {{"name", token->name}, {"principal", token->Principal()}, {"reason", reason}});
-    decision.proposal.outlives_audit = true;
+    decision.proposal.handling.outlives_audit = true;
   }
   decision.response = JsonResponse(200, CanonicalJson(token->Row(context.clock)));
   return decision;

@@ -64,7 +64,7 @@ absl::StatusOr<std::optional<Response>> TokenService::Rule(const Call& call,
       entry_of_refusal = std::move(ruling.proposal.audit);
       return engine::Proposal();
     }
-    ruling.proposal.audits_alone = true;
+    ruling.proposal.handling.audits_alone = true;
     return std::move(ruling.proposal);
   };
   absl::Status status = Commit(store.committer(), propose, call.request->deadline());

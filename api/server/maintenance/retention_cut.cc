@@ -191,7 +191,8 @@ absl::Status RetentionSweep::RecordCut(const projections::AuditCut& planned,
     if (head) {
       RETURN_IF_ERROR(head->SignRemoval(*options_.signing_key, context.clock, entry));
     }
-    return engine::Proposal{.records = {}, .audit = std::move(entry), .audits_alone = true};
+    return engine::Proposal{
+        .records = {}, .audit = std::move(entry), .handling = {.audits_alone = true}};
   };
   return Commit(store_.committer(), propose, ExportDeadline());
 }

@@ -87,7 +87,8 @@ absl::Status HeadSigner::SignIfMoved(engine::Term& term, engine::FencedWriter& w
     }
     head.time = engine::FormatTimestamp(context.clock);
     ASSIGN_OR_RETURN(engine::AuditDraft entry, head.SignWith(key_));
-    return engine::Proposal{.records = {}, .audit = std::move(entry), .audits_alone = true};
+    return engine::Proposal{
+        .records = {}, .audit = std::move(entry), .handling = {.audits_alone = true}};
   };
   RETURN_IF_ERROR(writer.Write(sign, ExportDeadline()).status);
   ++signed_;
