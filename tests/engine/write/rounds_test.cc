@@ -27,6 +27,51 @@ class RoundsTest : public testing::Test, public CommitterFixture {
   }
 };
 
+// This is the example at the top of engine/write/rounds.h.
+TEST_F(RoundsTest, ThreeDepositsToOneAccountTakeThreeRoundsAndOneCommit) {
+  using testing::ElementsAre;
+  using testing::FieldsAre;
+  Share(PutAlways("account", "100"));
+  RunAll();
+  Hold();
+
+  // Each judgement notes its round, its deposit, the `tx` of its view and the balance that it read.
+  // The clock tells the round, because it advances by one microsecond in each.
+  std::vector<std::tuple<std::int64_t, int, Tx, int>> judgements;
+  Timestamp start;
+  for (const int deposit : {10, 20, 30}) {
+    Share([&, deposit](support::ToyWork& work) {
+      const DecideContext& context = work.context();
+      if (judgements.empty()) {
+        start = context.clock;
+      }
+      const int balance = std::stoi(work.Get("account"));
+      judgements.emplace_back(1 + context.clock.micros - start.micros, deposit, context.view.tx,
+                              balance);
+      EXPECT_EQ(Values().at("account"), "100") << "Readers must see only the committed balance.";
+      work.Put("account", std::to_string(balance + deposit));
+      return std::string("deposited");
+    });
+  }
+  const std::vector<support::Ended> ended = RunAll();
+
+  EXPECT_THAT(judgements, ElementsAre(FieldsAre(1, 10, Tx{1}, 100), FieldsAre(1, 20, Tx{1}, 100),
+                                      FieldsAre(1, 30, Tx{1}, 100), FieldsAre(2, 20, Tx{2}, 110),
+                                      FieldsAre(3, 30, Tx{3}, 130)));
+  std::vector<std::tuple<std::string, Position, Tx>> rows;
+  for (const support::Ended& write : ended) {
+    ASSERT_EQ(write.kind, CommandOutcome::Kind::kCommitted);
+    const Record& row = write.records.front();
+    rows.emplace_back(row.payload.view(), row.position, row.tx);
+  }
+  EXPECT_THAT(
+      rows,
+      ElementsAre(FieldsAre("100", Position{1}, Tx{1}), FieldsAre("110", Position{2}, Tx{2}),
+                  FieldsAre("130", Position{3}, Tx{3}), FieldsAre("160", Position{4}, Tx{4})));
+  // One commit opened the account, and one has all three deposits.
+  EXPECT_EQ(committer_->counters().batches, 2U);
+}
+
 TEST_F(RoundsTest, ConflictsShareOneCommitWithRisingTimes) {
   for (int i = 0; i < 5; ++i) {
     Share(Increment("counter"), support::ToyKey(std::to_string(i)));
