@@ -13,6 +13,7 @@
 #include "engine/base/ticker.h"
 #include "tests/support/logs.h"
 #include "tests/support/poll.h"
+#include "tests/support/row_builder.h"
 
 namespace api {
 namespace {
@@ -145,7 +146,7 @@ TEST(TickerTest, TicksUntilItEnds) {
   std::latch three(3);
   int ticks = 0;
   {
-    Ticker ticker("ticker", std::chrono::milliseconds(1), [&] {
+    engine::Ticker ticker("ticker", std::chrono::milliseconds(1), [&] {
       if (++ticks <= 3) {
         three.count_down();
       }
@@ -157,7 +158,7 @@ TEST(TickerTest, TicksUntilItEnds) {
 
 TEST(TickerTest, TheEndDoesNotWaitForTheInterval) {
   std::latch ticked(1);
-  Ticker ticker("ticker", std::chrono::hours(1), [&] { ticked.count_down(); });
+  engine::Ticker ticker("ticker", std::chrono::hours(1), [&] { ticked.count_down(); });
   ticked.wait();
 }
 
