@@ -1,5 +1,6 @@
-// Dispatcher runs the rows of the route table (api/dispatch/route.h). It admits a request, then
-// parks it until the next catch-up or submits it to the committer. No thread waits for either.
+// Dispatcher has the route table (api/dispatch/route.h), and admits the requests for its rows. It
+// gives each request a place, finds out who calls and whether they may, and checks the parameters.
+// Then it hands the request over to ReadRunner, to WriteRunner or to RunBlocking.
 
 #pragma once
 
@@ -11,14 +12,17 @@
 
 #include "api/access/admission.h"
 #include "api/common/workers.h"
+#include "api/dispatch/job_context.h"
 #include "api/dispatch/parking.h"
+#include "api/dispatch/read_runner.h"
 #include "api/dispatch/route.h"
+#include "api/dispatch/write_runner.h"
 #include "api/http/router.h"
 
 namespace api {
 
 class KindCatalog;
-class PendingWrites;
+struct RouteJob;
 
 // Add routes before the transport starts, or on its thread. The rest is thread-safe. Never blocks.
 class Dispatcher {
@@ -43,11 +47,11 @@ class Dispatcher {
   void SetPolicy(policy::Source* source) { policy_ = source; }
 
   // Gives Call::kinds to the requests about resources. `catalog` must outlive every request.
-  void SetKinds(KindCatalog* catalog) { kinds_ = catalog; }
+  void SetKinds(KindCatalog* catalog) { context_.kinds = catalog; }
 
   // Refuses the mutations that wait for the committer, and all later ones. Unlike the other
   // methods it blocks, until the committer has let go of them.
-  void StopWrites();
+  void StopWrites() { writes_.Stop(); }
 
   // AddKindRoutes uses these to add routes at run time.
   Router& router() const { return router_; }
@@ -55,58 +59,47 @@ class Dispatcher {
 
   const Parking& parking() const { return parking_; }
 
-  // Reads that were refused because their catch-up was not proven.
-  std::uint64_t unproven() const { return unproven_.load(std::memory_order_relaxed); }
+  // Requests that were refused because their catch-up, or that of their gate, was not proven.
+  std::uint64_t unproven() const {
+    return unproven_callers_.load(std::memory_order_relaxed) + reads_.unproven();
+  }
   // Reads that were answered from a stale view.
-  std::uint64_t stale_answers() const { return stale_.load(std::memory_order_relaxed); }
+  std::uint64_t stale_answers() const { return reads_.stale_answers(); }
 
  private:
-  struct Job;
-  using JobPtr = std::shared_ptr<Job>;
+  using JobPtr = std::shared_ptr<RouteJob>;
 
+  // Returns the handler that makes a request's job and gives it a place, on the I/O thread.
   Handler HandlerFor(std::shared_ptr<const Route> row);
 
-  // The usual path: Run and Start; then Prepare and Submit, or Park, OnCaughtUp, Answer.
-  void Run(const JobPtr& job);
-  void Start(const JobPtr& job);
-  void Prepare(const JobPtr& job);
-  void Submit(const JobPtr& job);
-  void Park(const JobPtr& job);
-  void OnCaughtUp(const JobPtr& job, const absl::StatusOr<engine::ViewPtr>& view);
-  void Answer(const JobPtr& job);
+  // A request usually takes the steps Admit and HandOver. One that a gate claims takes PassGate
+  // between them, and then LookUp and Confirm if the gate asks for those.
 
-  // A request that a gate claims takes these steps between Run and Start.
+  // Judges the credential, on the I/O thread. It runs again after a wait for keys or the policy.
+  void Admit(const JobPtr& job);
+  // Has the gate check all that needs no store, on the I/O thread.
   void PassGate(const JobPtr& job);
+  // Has the gate look the credential up. It blocks, and runs on a worker.
   void LookUp(const JobPtr& job);
+  // Has the gate check the caller on a proven view. It runs on the thread that has finished the
+  // catch-up, which is the I/O thread or the coalescer's.
   void Confirm(const JobPtr& job, const absl::StatusOr<engine::ViewPtr>& view);
+  // Refuses the caller. If the denial has to be recorded, a worker does that and then answers.
   void Deny(const JobPtr& job, Denial denial);
-
-  // These keep a request about resources on the newest kinds.
-  void WithKinds(const JobPtr& job, void (Dispatcher::*step)(const JobPtr&));
-  void CatchUpAndPrepare(const JobPtr& job);
-
-  // `X-Halo-At-Least`, `as_of`, and steps that block.
-  void AfterBackfill(const JobPtr& job, std::function<void()> resume);
-  void CheckCursor(const JobPtr& job);
-  void CheckCursorInStore(const JobPtr& job);
-  void RunBlocking(const JobPtr& job, const Blocking& action);
-  void ReadAsOf(const JobPtr& job);
-  void Respond(const JobPtr& job);
-  void WithRoomToParse(const JobPtr& job, absl::FunctionRef<void()> step);
-  void OnWorker(const JobPtr& job, void (Dispatcher::*step)(const JobPtr&));
+  // Checks the parameters of an admitted request, and starts its action. It runs on the thread of
+  // the step before it.
+  void HandOver(const JobPtr& job);
 
   Router& router_;
-  Store& store_;
-  Workers& workers_;
-  const Admission& admission_;
   const Post post_;
   Parking parking_;
-  const std::shared_ptr<PendingWrites> writes_;
+  // Callbacks point to these three, as they do to the dispatcher itself.
+  JobContext context_;
+  ReadRunner reads_;
+  WriteRunner writes_;
   std::vector<std::shared_ptr<const Route>> rows_;
   policy::Source* policy_ = nullptr;
-  KindCatalog* kinds_ = nullptr;
-  std::atomic<std::uint64_t> stale_{0};
-  std::atomic<std::uint64_t> unproven_{0};
+  std::atomic<std::uint64_t> unproven_callers_{0};
 };
 
 }  // namespace api

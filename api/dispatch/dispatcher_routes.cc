@@ -1,9 +1,9 @@
-// The dispatcher's table of routes, and how a request enters it from the router.
+// The dispatcher's table of routes, whose rows it registers with the router.
 
 #include <utility>
 
 #include "api/dispatch/dispatcher.h"
-#include "api/dispatch/job.h"
+#include "api/dispatch/read_job.h"
 #include "engine/base/check.h"
 
 namespace api {
@@ -42,7 +42,7 @@ Handler Dispatcher::WithOptionalCredential(Route route, Handler anonymous) {
   route.access = Access::kSelf;
   return [this, known = HandlerFor(RowOf(std::move(route))), anonymous = std::move(anonymous)](
              const RequestPtr& request, Responder responder) {
-    if (!admission_.MayHaveCredential(*request)) {
+    if (!context_.admission.MayHaveCredential(*request)) {
       return anonymous(request, std::move(responder));
     }
     const auto client = std::make_shared<Responder>(std::move(responder));
@@ -53,16 +53,6 @@ Handler Dispatcher::WithOptionalCredential(Route route, Handler anonymous) {
       post([anonymous, request, client] { anonymous(request, std::move(*client)); });
     };
     known(request, Responder(answer));
-  };
-}
-
-Handler Dispatcher::HandlerFor(std::shared_ptr<const Route> row) {
-  return [this, row = std::move(row)](RequestPtr request, Responder responder) {
-    const auto job =
-        std::make_shared<Job>(Job{row, {std::move(request), {}}, std::move(responder)});
-    auto refusal =
-        parking_.Enter(row->access, IsUrgent(*row), policy_, store_, job->call, job->responder);
-    refusal ? job->responder.Answer(*std::move(refusal)) : Run(job);
   };
 }
 

@@ -1,4 +1,4 @@
-// Route: one row of the route table. Dispatcher::Run executes it.
+// Route: one row of the route table. The Dispatcher executes it.
 //
 //   {Method::kGet, "/api/v1/killswitch", Access::kRead, ProvenRead{ShowKillList}}
 //
@@ -74,6 +74,9 @@ struct Mutate {
   bool reads_history = false;
   // If this returns a pool, `prepare` may be slow and runs there.
   std::function<Workers*(const Call&)> pool = {};
+  // The body names the kind, so any refusal may be due to a kind that only the store knows yet.
+  // While the store cannot be asked, such a refusal becomes 503.
+  bool has_kind_in_body = false;
 };
 
 // An answer that needs no store, though its gate may. Query parameters are not checked.

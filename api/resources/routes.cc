@@ -85,6 +85,7 @@ Route RouteOf(const ResourceApi& api, const ResourceOperation& operation) {
     if (prepare == PrepareCreate || prepare == PreparePatch) {
       action.pool = std::bind_front(PoolForRules, &api.validators, scope);
     }
+    action.has_kind_in_body = prepare == PrepareCreate && operation.scope.kind == nullptr;
     KnownParameters parameters{.single = {kDryRunParameter}};
     if (prepare == PrepareDelete) {
       parameters.single.emplace_back("now");
