@@ -1,4 +1,4 @@
-// The tables of arrows. docs/internals/architecture.md shows the same tables, and says why.
+// The tables of arrows. engine/README.md and docs/internals/architecture.md show the same tables.
 
 #include <algorithm>
 #include <array>
