@@ -37,4 +37,8 @@ struct AuditEntry {
 // digits, of which `time` keeps six. So take a hash over the payload, and never over the entry.
 absl::StatusOr<AuditEntry> DecodeAuditEntry(std::string_view payload);
 
+// Returns the hash that the next entry has as its `prev`: the payload's SHA-256, in lower-case
+// hexadecimal.
+std::string AuditHash(std::string_view payload);
+
 }  // namespace engine::inline libhalo

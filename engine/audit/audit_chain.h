@@ -23,9 +23,6 @@ namespace engine::inline libhalo {
 // `details` that become equal by that, the first in the order of bytes stays.
 std::string EncodeAuditEntry(const AuditEntry& entry);
 
-// Lower-case hexadecimal SHA-256 of the payload.
-std::string AuditHash(std::string_view payload);
-
 // Builds the payload of the next entry. `previous_payload` is the last record of the audit
 // stream, empty before the first. `covers` are the rows that commit with the entry; they become
 // the details of engine/audit_cover.h. Nothing covered: neither detail.

@@ -152,29 +152,20 @@ class ReleasedProgramTest : public EmbeddingTest {
   std::string PathOf(const std::string& name) const { return Shell("printf %s \"$PWD/$1\"", name); }
 };
 
-TEST_F(ReleasedProgramTest, NotesCompileUnchangedAndOpenOldAndNewStores) {
-  ASSERT_OK_AND_ASSIGN(const std::string new_url, support::SharedCluster().CreateDatabase("new"));
+TEST_F(ReleasedProgramTest, NotesPortedToAStoreOpenTheStoresOfTheAdvancedHeaders) {
   ASSERT_OK_AND_ASSIGN(const std::string old_url, support::SharedCluster().CreateDatabase("old"));
   Prepare("ca59039", "notes");
   Load("notes.sql", old_url);
   const released::JournalRows rows_on_files = released::ReadJournalRows(PathOf("notes-data"));
   const released::JournalRows rows_on_postgres = released::ReadJournalRows(old_url);
-  for (const std::string& store : {std::string("new-data"), new_url}) {
-    EXPECT_EQ(Shell("./program \"$1\"", store),
-              "replayed: ''\nnewest: '#1 hello'\nas leader: '#2 signed'\n")
-        << store;
-  }
-  for (const std::string& store :
-       {std::string("new-data"), new_url, std::string("notes-data"), old_url}) {
-    EXPECT_EQ(Shell("./program \"$1\"", store),
-              "replayed: '#2 signed'\nnewest: '#3 hello'\nas leader: '#4 signed'\n")
-        << store;
+  for (const std::string& store : {std::string("notes-data"), old_url}) {
+    EXPECT_EQ(Shell("./program \"$1\"", store), "#1 hello\n#2 signed\n#3 ported\n") << store;
   }
   released::ExpectOnlyAddedRows(rows_on_files, PathOf("notes-data"));
   released::ExpectOnlyAddedRows(rows_on_postgres, old_url);
 }
 
-TEST_F(ReleasedProgramTest, BankCompilesUnchangedAndPrintsWhatItsReleasePrinted) {
+TEST_F(ReleasedProgramTest, BankNeedsOnlyTheUpgradeStepsAndPrintsWhatItsReleasePrinted) {
   ExpectRecordedOutput("cd6c28a", "true");
 }
 
