@@ -138,7 +138,8 @@ void ReadRunner::CheckCursor(const JobPtr& job) {
         return job->Refuse(StoreFailure(
             job->request(), absl::UnavailableError("the store is behind the client's cursor")));
       }
-      return context_.store.runtime().AfterNextLook([this, job] { Park(job); });
+      return context_.store.runtime().AfterNextLook(
+          [this, job, post = context_.post] { post([this, job] { Park(job); }); });
   }
 }
 

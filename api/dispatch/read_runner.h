@@ -37,7 +37,7 @@ class ReadRunner {
 
  private:
   // Waits for the lane's next catch-up, unless the gate's view or a cached one will do. A read that
-  // waits for its cursor comes here again on the thread of Runtime::AfterNextLook.
+  // waits for its cursor comes here again, on the I/O thread.
   void Park(const JobPtr& job);
   // Takes the view, falls back to a stale one, or fails. After a catch-up it runs on the thread
   // that has finished that, which is the I/O thread or the coalescer's.
