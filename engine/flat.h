@@ -17,16 +17,20 @@
 
 namespace engine::inline libhalo {
 
-// Verifies the record's payload as a buffer of the type Root. The result points into the record.
+// Verifies a record's payload as a buffer of the type Root. The result points into the payload.
 // Fails with kInvalidArgument.
 template <class Root>
-absl::StatusOr<const Root*> DecodeFlat(const Record& record) {
-  const auto* bytes = reinterpret_cast<const std::uint8_t*>(record.payload.view().data());
-  const std::size_t size = record.payload.size();
+absl::StatusOr<const Root*> DecodeFlat(std::string_view payload) {
+  const auto* bytes = reinterpret_cast<const std::uint8_t*>(payload.data());
+  const std::size_t size = payload.size();
   if (size == 0 || !flatbuffers::Verifier(bytes, size).VerifyBuffer<Root>(nullptr)) {
     return absl::InvalidArgumentError("the bytes are no valid FlatBuffer of the stream's type");
   }
   return flatbuffers::GetRoot<Root>(bytes);
+}
+template <class Root>
+absl::StatusOr<const Root*> DecodeFlat(const Record& record) {
+  return DecodeFlat<Root>(record.payload.view());
 }
 
 // Finishes the builder, and returns its bytes. If the schema has a file_identifier, pass what its
@@ -64,12 +68,7 @@ class FlatTable : public EventTable<State> {
   // time. It returns the next State, or a StatusOr of it, which must not point into the event.
   template <class Function>
   FlatTable(std::uint32_t number, std::string name, Function evolve, StateCodec<State> codec = {})
-      : EventTable<State>(
-            number, std::move(name),
-            [evolve = std::move(evolve)](State state, const Record& record) {
-              return CallWithEvent<State>(evolve, record, std::move(state));
-            },
-            std::move(codec)) {}
+      : EventTable<State>(number, std::move(name), Decoding(std::move(evolve)), std::move(codec)) {}
 
   Change Append(std::string key, flatbuffers::FlatBufferBuilder& builder,
                 flatbuffers::Offset<Event> event) const {
@@ -81,7 +80,7 @@ class FlatTable : public EventTable<State> {
     return EventTable<State>::Append(std::move(key), EncodeFlat(event, kIdentifier()));
   }
 
-  // Private to Halo. It hides that of Stream.
+  // These two are private to Halo. They hide those of Stream.
   template <class Result, class Function, class... Leading>
   static absl::StatusOr<Result> CallWithEvent(const Function& function, const Record& record,
                                               Leading&&... leading) {
@@ -91,8 +90,29 @@ class FlatTable : public EventTable<State> {
     } else if constexpr (std::is_invocable_v<Function, Leading..., const Event&>) {
       return function(std::forward<Leading>(leading)..., *event);
     } else {
-      return function(std::forward<Leading>(leading)..., record);
+      return Stream::CallWithEvent<Result>(function, record, std::forward<Leading>(leading)...);
     }
+  }
+  template <class Function, class... Leading>
+  static constexpr bool kNeedsPlace = [] {
+    if constexpr (TakesRecord<Function, Leading..., const Event&>) {
+      return !kIsPlaceable<Function>;
+    } else if constexpr (std::is_invocable_v<Function, Leading..., const Event&>) {
+      return false;
+    } else {
+      return Stream::kNeedsPlace<Function, Leading...>;
+    }
+  }();
+
+ private:
+  template <class Function>
+  static typename EventTable<State>::Evolve Decoding(Function evolve) {
+    typename EventTable<State>::Evolve decoding = [evolve = std::move(evolve)](
+                                                      State state, const Record& record) {
+      return CallWithEvent<State>(evolve, record, std::move(state));
+    };
+    decoding.needs_place = kNeedsPlace<Function, State>;
+    return decoding;
   }
 };
 

@@ -86,17 +86,19 @@ template <class State>
 class DerivedTable : public Table<State> {
  public:
   // `keys_of(event)` returns Keys, and `evolve(state, event)` the next state of each of those keys.
-  // Both get the event as the source's own function does.
+  // Both can take the event in any form that the source's own function can.
   template <class Source, class KeysOf, class Evolve>
   DerivedTable(const Source& source, std::string name, KeysOf keys_of, Evolve evolve,
                StateCodec<State> codec = {})
-      : Table<State>(Define(source, std::move(name), std::move(keys_of)),
+      : Table<State>(Define<Evolve>(source, std::move(name), std::move(keys_of)),
                      FoldOf<Source>(std::move(evolve)), std::move(codec)) {}
 
  private:
-  template <class Source, class KeysOf>
+  template <class Evolve, class Source, class KeysOf>
   static Stream::Definition Define(const Source& source, std::string name, KeysOf keys_of) {
     Stream::Definition definition = Stream::DefineModel(source, std::move(name));
+    definition.needs_place =
+        Source::template kNeedsPlace<KeysOf> || Source::template kNeedsPlace<Evolve, State>;
     definition.keys_of_event = [keys_of = std::move(keys_of)](const Record& event) {
       return Keys::Of(Source::template CallWithEvent<Keys>(keys_of, event));
     };

@@ -33,6 +33,30 @@
 
 namespace engine::inline libhalo {
 
+// A function that takes the Record can see its position and its time. Those are known only under
+// the journal's lock, so the writes of its table wait for each other in all processes
+// (docs/library/processes.md). Wrap the function in this to promise that neither value decides
+// whether a record is refused, or which keys it gets in an index or a derived table.
+template <class Function>
+struct Placeable {
+  explicit Placeable(Function wrapped) : function(std::move(wrapped)) {}
+
+  template <class... Arguments>
+  std::invoke_result_t<const Function&, Arguments...> operator()(Arguments&&... arguments) const {
+    return function(std::forward<Arguments>(arguments)...);
+  }
+
+  Function function;
+};
+
+// These two are private to Halo. A generic lambda gets the Record.
+template <class Function>
+inline constexpr bool kIsPlaceable = false;
+template <class Function>
+inline constexpr bool kIsPlaceable<Placeable<Function>> = true;
+template <class Function, class... Leading>
+concept TakesRecord = std::is_invocable_v<Function&, Leading..., const Record&>;
+
 // Any of the three kinds, or a read model (engine/read_models.h), without the type of its state.
 class Stream {
  public:
@@ -45,6 +69,7 @@ class Stream {
     bool names_retention = false;  // Otherwise that of `spec` is only the default.
     // `before` is null for a new key.
     std::function<absl::StatusOr<State>(const void* before, const Record&)> evolve = {};
+    bool needs_place = false;  // A function may act on a record's position or time.
     std::uint16_t version = 1;
     std::function<std::string(const void*)> save = {};
     std::function<absl::StatusOr<State>(std::string_view)> load = {};
@@ -66,12 +91,18 @@ class Stream {
   StreamId id() const { return definition_->spec.id; }
   const std::string& name() const { return definition_->spec.name; }
 
-  // Private to Halo. It gives an event to a function of a derived table.
+  // These two are private to Halo. The first gives a function the record, or only its payload.
   template <class Result, class Function, class... Leading>
-  static absl::StatusOr<Result> CallWithEvent(const Function& function, const Record& event,
+  static absl::StatusOr<Result> CallWithEvent(Function& function, const Record& event,
                                               Leading&&... leading) {
-    return function(std::forward<Leading>(leading)..., event);
+    if constexpr (TakesRecord<Function, Leading...>) {
+      return function(std::forward<Leading>(leading)..., event);
+    } else {
+      return function(std::forward<Leading>(leading)..., event.payload.view());
+    }
   }
+  template <class Function, class... Leading>
+  static constexpr bool kNeedsPlace = !kIsPlaceable<Function> && TakesRecord<Function, Leading...>;
 
  protected:
   explicit Stream(Definition definition)
@@ -154,6 +185,24 @@ struct StateCodec {
   bool reuse_across_builds = false;
 };
 
+// A table's function, in either of its forms. Its last parameter is `std::string_view payload`, or
+// `const Record&` if it needs the key, the position or the time.
+template <class State, class... Leading>
+struct TableFunction {
+  template <class Function>
+    requires(TakesRecord<Function, Leading...> ||
+             std::is_invocable_v<Function&, Leading..., std::string_view>)
+  // NOLINTNEXTLINE(google-explicit-constructor): A caller passes its function.
+  TableFunction(Function function)
+      : call([function = std::move(function)](Leading... leading, const Record& record) mutable {
+          return Stream::CallWithEvent<State>(function, record, std::move(leading)...);
+        }),
+        needs_place(Stream::kNeedsPlace<Function, Leading...>) {}
+
+  std::function<absl::StatusOr<State>(Leading..., const Record&)> call;
+  bool needs_place;
+};
+
 // A stream with a state for each key. State must be a value: it has a default, its copies share
 // nothing that can change, and it points into no record.
 //
@@ -233,12 +282,13 @@ class EventTable : public Table<State> {
  public:
   // Returns the state after the event. It gets the state before, or State() at first. If it
   // changes and returns its argument, a replay need not copy the state for each event.
-  using Evolve = std::function<absl::StatusOr<State>(State state, const Record& event)>;
+  using Evolve = TableFunction<State, State>;
 
   EventTable(std::uint32_t number, std::string name, const Evolve& evolve,
              StateCodec<State> codec = {})
-      : Table<State>({.spec = {.id = StreamId{number}, .name = std::move(name)}},
-                     typename Table<State>::FoldEvent{evolve}, std::move(codec)) {}
+      : Table<State>({.spec = {.id = StreamId{number}, .name = std::move(name)},
+                      .needs_place = evolve.needs_place},
+                     typename Table<State>::FoldEvent{evolve.call}, std::move(codec)) {}
 
   Change Append(std::string key, std::string event) const {
     return {*this, std::move(key), std::move(event)};
@@ -249,7 +299,7 @@ template <class State>
 class StateTable : public Table<State> {
  public:
   // It gets no earlier state, because compaction removes the records which led to that.
-  using Decode = std::function<absl::StatusOr<State>(const Record& record)>;
+  using Decode = TableFunction<State>;
 
   // Replaced records stay for as long as the store has recorded for this table, or else for 30
   // days. It is a template so that a fourth argument `{}` means the retention zero.
@@ -277,8 +327,9 @@ class StateTable : public Table<State> {
                       .name = std::move(spec.name),
                       .retention = retention.value_or(std::chrono::days(30))},
              .holds_events = false,
-             .names_retention = retention.has_value()},
-            [decode = std::move(decode)](const State* /*before*/, const Record& record) {
+             .names_retention = retention.has_value(),
+             .needs_place = decode.needs_place},
+            [decode = std::move(decode.call)](const State* /*before*/, const Record& record) {
               return decode(record);
             },
             std::move(codec)) {}
