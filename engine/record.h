@@ -83,7 +83,7 @@ struct Record {
   std::uint16_t flags = 0;         // RecordFlag bits.
   Timestamp at;                    // The store's clock before the commit; never falls.
   std::uint64_t checksum = 0;      // RowChecksum of all fields above and the payload.
-  Digest digest = Digest::kEmpty;  // ChainDigest(digest of position - 1, checksum).
+  Digest digest = Digest::kEmpty;  // It covers the stream up to this record.
   Payload payload;                 // Opaque to the engine.
 };
 
@@ -95,6 +95,8 @@ enum RecordFlag : std::uint16_t {
   // A Store marks each record with its stream's kind (engine/table.h). Events are never compacted.
   kEventRecord = 4,
   kStateRecord = 8,
+  // Postgres gave the record its position, its `tx` and its time, and so also computed its hashes.
+  kPlaced = 16,
 };
 
 // What compaction left of a stream. Of the rows at or below `position` only the newest of each

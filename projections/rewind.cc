@@ -89,7 +89,8 @@ class StreamRewind {
     engine::Digest digest = last_kept_.digest;
     const auto take = [&](std::span<const engine::Record> rows) -> absl::Status {
       for (const engine::Record& row : rows) {
-        digest = engine::ChainDigest(digest, engine::RowChecksum(row));
+        digest = row.checksum == engine::RowChecksum(row) ? engine::ChainDigest(digest, row)
+                                                          : engine::Digest::kEmpty;
         if (row.previous == engine::Position::kBeforeFirst) {
           projection.Remove(row.key);
         } else if (row.previous <= last_kept_.position) {

@@ -31,7 +31,7 @@ absl::Status CheckFollows(const engine::Record& row, const engine::StreamCursor&
     return absl::DataLossError(absl::StrFormat("stream %d position %d is damaged",
                                                engine::Raw(row.stream), engine::Raw(row.position)));
   }
-  return row.digest == engine::ChainDigest(at.digest, row.checksum)
+  return row.digest == engine::ChainDigest(at.digest, row)
              ? absl::OkStatus()
              : absl::FailedPreconditionError("the history has diverged");
 }

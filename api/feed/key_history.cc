@@ -114,11 +114,11 @@ absl::Status KeyHistory::ReadNewer() {
 }
 
 absl::Status KeyHistory::Append(const engine::Record& row) {
-  if (row.digest != engine::ChainDigest(high_.digest, row.checksum)) {
+  if (row.digest != engine::ChainDigest(high_.digest, row)) {
     return absl::FailedPreconditionError("the history has diverged");
   }
   if (digests_.empty()) {
-    oldest_checksum_ = row.checksum;
+    oldest_row_ = row;
   }
   digests_.push_back(row.digest);
   high_ = {stream_, row.position, row.digest};
@@ -184,14 +184,14 @@ absl::StatusOr<bool> KeyHistory::ReadOlder() {
 }
 
 absl::Status KeyHistory::Prepend(const engine::Record& row) {
-  const bool is_linked =
-      digests_.empty() ? row.digest == high_.digest
-                       : engine::ChainDigest(row.digest, oldest_checksum_) == digests_.front();
+  const bool is_linked = digests_.empty()
+                             ? row.digest == high_.digest
+                             : engine::ChainDigest(row.digest, oldest_row_) == digests_.front();
   if (!is_linked) {
     return ViewHasOtherHistory();
   }
   digests_.push_front(row.digest);
-  oldest_checksum_ = row.checksum;
+  oldest_row_ = row;
   known_from_ = low() == 0 ? engine::Tx::kBeforeFirst : row.tx;
   if (!IsAdapterReport(row)) {
     auto& positions = positions_[row.key];

@@ -86,7 +86,7 @@ class KeyHistory {
   engine::StreamCursor high_;
   std::deque<engine::Digest> digests_;  // The indexed records follow low().
   // The checksum of the oldest indexed record links it to the one before.
-  std::uint64_t oldest_checksum_ = 0;
+  engine::Record oldest_row_;
   engine::Tx known_from_ = engine::Tx::kBeforeFirst;
   // Each key's position after each transaction. Transaction 0 stands for the time before those.
   std::unordered_map<std::string, std::map<engine::Tx, engine::Position>> positions_;

@@ -351,7 +351,7 @@ void WatchStream::TakeBacklog(engine::Duration now, std::string& out) {
 bool WatchStream::Advance(const engine::Record& record, std::string& out) {
   const auto at = std::ranges::find(cursor_.streams, record.stream, &engine::StreamCursor::stream);
   const bool follows = record.position == engine::Next(at->position) &&
-                       record.digest == engine::ChainDigest(at->digest, record.checksum);
+                       record.digest == engine::ChainDigest(at->digest, record);
   // A client that has had the first event of a renewal must get the second one of the same row.
   const bool is_other_row =
       within_ && record.stream == schemas::kStatusesStream &&

@@ -69,7 +69,7 @@ absl::Status Checker::Check(const engine::Record& record) {
     RETURN_IF_ERROR(stream.floor->Take(record, stream.end));
     compacted_ = std::max(compacted_, record.tx);
   } else if (record.position != Next(stream.end.position) ||
-             record.digest != ChainDigest(stream.end.digest, record.checksum)) {
+             record.digest != ChainDigest(stream.end.digest, record)) {
     return Damage(record, "the row does not continue the rows before");
   }
   stream.end = {record.stream, record.position, record.digest};

@@ -27,7 +27,7 @@ absl::Status JournalBuilder::Add(engine::RecordDraft draft) {
                         .at = now_,
                         .payload = engine::Payload(draft.payload)};
   record.checksum = RowChecksum(record);
-  record.digest = ChainDigest(end.digest, record.checksum);
+  record.digest = ChainDigest(end.digest, record);
   end = {record.stream, record.position, record.digest};
   records_.push_back(std::move(record));
   return absl::OkStatus();

@@ -153,7 +153,8 @@ class ChangeWriter {
       }
       RETURN_IF_ERROR(page.status());
       for (const engine::Record& record : *page) {
-        if (record.digest != engine::ChainDigest(at.digest, engine::RowChecksum(record))) {
+        if (record.checksum != engine::RowChecksum(record) ||
+            record.digest != engine::ChainDigest(at.digest, record)) {
           return false;
         }
         at = {record.stream, record.position, record.digest};

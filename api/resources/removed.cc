@@ -117,7 +117,7 @@ absl::Status RemovedResources::ReadUpTo(engine::Journal& journal, const engine::
     const bool is_next = read_.position != engine::Position::kBeforeFirst &&
                          rows.front().position == engine::Next(read_.position);
     const bool follows =
-        !is_next || rows.front().digest == engine::ChainDigest(read_.digest, rows.front().checksum);
+        !is_next || rows.front().digest == engine::ChainDigest(read_.digest, rows.front());
     if (!GUARD("removed.chain", follows)) {
       Forget();
       continue;

@@ -60,7 +60,7 @@ absl::Status RollbackPlan::Follow(const engine::View& view) {
 }
 
 absl::Status RollbackPlan::Take(const engine::Record& row) {
-  if (row.digest != engine::ChainDigest(reached_.digest, row.checksum)) {
+  if (row.digest != engine::ChainDigest(reached_.digest, row)) {
     return PlanHasOtherHistory();
   }
   reached_ = {row.stream, row.position, row.digest};

@@ -160,7 +160,7 @@ class Rows {
     row.at = state_.now;
     row.payload = engine::Payload(payload);
     row.checksum = engine::RowChecksum(row);
-    row.digest = engine::ChainDigest(tail.digest, row.checksum);
+    row.digest = engine::ChainDigest(tail.digest, row);
     tail.position = row.position;
     tail.digest = row.digest;
     bytes_ += engine::RowCost(row.key.size(), row.payload.size());

@@ -45,7 +45,7 @@ absl::Status CheckFollows(const Record& row, const StreamTail& tail) {
   if (row.at < tail.at) {
     return absl::InvalidArgumentError(Where(row) + ": its time is before the last row's");
   }
-  if (row.checksum != RowChecksum(row) || row.digest != ChainDigest(tail.digest, row.checksum)) {
+  if (row.checksum != RowChecksum(row) || row.digest != ChainDigest(tail.digest, row)) {
     return absl::InvalidArgumentError(Where(row) + ": checksum or digest does not fit");
   }
   return absl::OkStatus();

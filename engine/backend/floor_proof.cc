@@ -11,8 +11,7 @@ absl::Status FloorProof::Take(const Record& row, const StreamCursor& before) {
   if (row.position <= before.position) {
     return Damage(row, absl::StrFormat("it comes after position %d", Raw(before.position)));
   }
-  if (row.position == Next(before.position) &&
-      row.digest != ChainDigest(before.digest, row.checksum)) {
+  if (row.position == Next(before.position) && row.digest != ChainDigest(before.digest, row)) {
     return Damage(row, "the digest does not continue the known history");
   }
   ++rows_;

@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "engine/base/checksum.h"
+#include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
 
 namespace engine::inline libhalo {
@@ -15,23 +16,51 @@ std::size_t RowSize(const Record& record) {
   return 46 + record.key.size() + record.payload.size();
 }
 
+// The fields that a placed row gets from the database, and the flags.
+struct RowPlace {
+  Position position = Position::kBeforeFirst;
+  Tx tx = Tx::kBeforeFirst;
+  Position previous = Position::kBeforeFirst;
+  Timestamp at = {};
+  std::uint16_t flags = 0;
+};
+
+RowPlace PlaceOf(const Record& record) {
+  return {record.position, record.tx, record.previous, record.at, record.flags};
+}
+
 // The build requires little-endian. REQUIRES: `out` has room for RowSize bytes.
 // Inlined, it would copy with `rep movs`, which is slower than memcpy.
-[[gnu::noinline]] void WriteRow(const Record& record, char* out) {
+[[gnu::noinline]] void WriteRow(const Record& record, const RowPlace& place, char* out) {
   const auto put = [&out](auto number) {
     std::memcpy(out, &number, sizeof(number));
     out += sizeof(number);
   };
   put(static_cast<std::uint32_t>(record.stream));
-  put(Raw(record.position));
-  put(Raw(record.tx));
+  put(Raw(place.position));
+  put(Raw(place.tx));
   put(static_cast<std::uint32_t>(record.key.size()));
   out = std::ranges::copy(record.key, out).out;
-  put(Raw(record.previous));
-  put(record.flags);
-  put(record.at.micros);
+  put(Raw(place.previous));
+  put(place.flags);
+  put(place.at.micros);
   put(static_cast<std::uint32_t>(record.payload.size()));
   std::ranges::copy(record.payload.view(), out);
+}
+
+std::uint64_t HashRow(const Record& record, const RowPlace& place) {
+  std::array<char, 4096> small;  // Most rows fit, and then need no allocation.
+  std::string large(RowSize(record) > small.size() ? RowSize(record) : 0, '\0');
+  char* const bytes = large.empty() ? small.data() : large.data();
+  WriteRow(record, place, bytes);
+  return Checksum64({bytes, RowSize(record)});
+}
+
+// Postgres has no XXH3, and it writes numbers with their highest byte first.
+template <class... Numbers>
+std::uint64_t HashAsPostgres(Numbers... numbers) {
+  const std::uint64_t words[] = {__builtin_bswap64(static_cast<std::uint64_t>(numbers))...};
+  return Sha256Head({reinterpret_cast<const char*>(words), sizeof(words)});
 }
 
 }  // namespace
@@ -46,21 +75,28 @@ std::size_t CostOf(std::span<const Record> rows) {
 
 std::string RowBytes(const Record& record) {
   std::string bytes(RowSize(record), '\0');
-  WriteRow(record, bytes.data());
+  WriteRow(record, PlaceOf(record), bytes.data());
   return bytes;
 }
 
-std::uint64_t RowChecksum(const Record& record) {
-  std::array<char, 4096> bytes;  // Most rows fit, and then need no allocation.
-  if (RowSize(record) > bytes.size()) {
-    return Checksum64(RowBytes(record));
-  }
-  WriteRow(record, bytes.data());
-  return Checksum64({bytes.data(), RowSize(record)});
+std::uint64_t ContentChecksum(const Record& record) {
+  return HashRow(record, {.flags = static_cast<std::uint16_t>(record.flags | kPlaced)});
 }
 
-Digest ChainDigest(Digest before, std::uint64_t checksum) {
-  const std::uint64_t words[] = {Raw(before), checksum};  // The build requires little-endian.
+std::uint64_t RowChecksum(const Record& record) {
+  return (record.flags & kPlaced) == 0
+             ? HashRow(record, PlaceOf(record))
+             : HashAsPostgres(ContentChecksum(record), record.position, record.previous, record.tx,
+                              record.at.micros);
+}
+
+Digest ChainDigest(Digest before, const Record& row) {
+  return (row.flags & kPlaced) == 0 ? CombineHashes(before, row.checksum)
+                                    : Digest{HashAsPostgres(before, row.checksum)};
+}
+
+Digest CombineHashes(Digest first, std::uint64_t second) {
+  const std::uint64_t words[] = {Raw(first), second};  // The build requires little-endian.
   return Digest{Checksum64({reinterpret_cast<const char*>(words), sizeof(words)})};
 }
 

@@ -39,8 +39,15 @@ std::size_t CostOf(std::span<const Record> rows);
 //   at i64 (microseconds), payload length u32, payload.
 // The audit's cover hash is SHA-256 over the same bytes, row after row.
 std::string RowBytes(const Record& record);
+// Both hashes depend on the flag kPlaced (docs/reference/formats/row.md).
 std::uint64_t RowChecksum(const Record& record);
-Digest ChainDigest(Digest before, std::uint64_t checksum);
+// Returns the digest of `row`, from its stored checksum and the digest of the row before it.
+Digest ChainDigest(Digest before, const Record& row);
+// Returns the checksum that a process computes of a row which the database will place. It leaves
+// out the position, `previous`, `tx` and the time, and counts the flag kPlaced as set.
+std::uint64_t ContentChecksum(const Record& record);
+// Returns the XXH3 of both numbers.
+Digest CombineHashes(Digest first, std::uint64_t second);
 
 // What a request that came with an idempotency key was answered, kept so that its retry gets the
 // same instead of doing it again. Written in the transaction that did it, and pruned by age.

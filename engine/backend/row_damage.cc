@@ -55,7 +55,7 @@ absl::Status CheckFollows(const Record& row, Position before, Digest digest) {
   if (!GUARD("compactor.checksum", row.checksum == RowChecksum(row))) {
     return Damage(row, "the checksum does not match the row");
   }
-  if (!GUARD("compactor.digest", row.digest == ChainDigest(digest, row.checksum))) {
+  if (!GUARD("compactor.digest", row.digest == ChainDigest(digest, row))) {
     return Damage(row, "the digest does not continue the rows before");
   }
   if (row.previous >= row.position) {

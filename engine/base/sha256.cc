@@ -46,6 +46,13 @@ std::string Sha256Of(std::string_view bytes) {
   return sha.Finish();
 }
 
+std::uint64_t Sha256Head(std::string_view bytes) {
+  std::uint64_t hash[4];
+  ENGINE_CHECK(EVP_Digest(bytes.data(), bytes.size(), reinterpret_cast<unsigned char*>(hash),
+                          nullptr, Algorithm(), nullptr) == 1);
+  return __builtin_bswap64(hash[0]);  // The build requires little-endian.
+}
+
 std::string HmacSha256(std::string_view key, std::string_view text) {
   std::string mac(32, '\0');
   ENGINE_CHECK(HMAC(Algorithm(), key.data(), static_cast<int>(key.size()),

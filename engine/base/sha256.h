@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -28,6 +29,9 @@ class Sha256 {
 
 // The 32 bytes of the hash of `bytes`. Thread-safe.
 std::string Sha256Of(std::string_view bytes);
+
+// Returns the first eight bytes of that hash, read with the highest byte first. Thread-safe.
+std::uint64_t Sha256Head(std::string_view bytes);
 
 // Returns the 32 bytes of the HMAC (RFC 2104). Thread-safe.
 std::string HmacSha256(std::string_view key, std::string_view text);

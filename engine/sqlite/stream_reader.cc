@@ -73,8 +73,7 @@ absl::StatusOr<std::uint64_t> VerifyStore(Connection& connection) {
       for (const Record& row : rows) {
         if (floor.Covers(row.position)) {
           RETURN_IF_ERROR(floor.Take(row, before));
-        } else if (!GUARD("sqlite.digest",
-                          row.digest == ChainDigest(before.digest, row.checksum))) {
+        } else if (!GUARD("sqlite.digest", row.digest == ChainDigest(before.digest, row))) {
           return Damage(row, "the digest does not continue the rows before");
         }
         before = {row.stream, row.position, row.digest};

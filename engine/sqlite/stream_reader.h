@@ -23,7 +23,7 @@ struct StreamReader {
 
 // Returns what a row adds to the fingerprint of its journal.
 inline std::uint64_t FingerprintOf(const Record& row) {
-  return Raw(ChainDigest(row.digest, row.checksum));
+  return Raw(CombineHashes(row.digest, row.checksum));
 }
 
 // Checks every page, row, digest and floor, and returns the fingerprint of the journal.

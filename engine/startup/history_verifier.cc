@@ -80,7 +80,7 @@ absl::Status HistoryVerifier::Check(const Record& row) {
   if (!GUARD("history.checksum", row.checksum == RowChecksum(row))) {
     return Damage(row, "the checksum does not match the row");
   }
-  if (before_.has_value() && row.digest != ChainDigest(*before_, row.checksum)) {
+  if (before_.has_value() && row.digest != ChainDigest(*before_, row)) {
     return Damage(row, "the digest does not continue the rows before");
   }
   if (!GUARD("history.digest", row.position != through.position || row.digest == through.digest)) {

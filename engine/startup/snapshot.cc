@@ -35,7 +35,7 @@ std::string Prefix(const std::string& lane) {
 std::string LostName(const std::string& name, const Cursors& cursors) {
   Digest history = Digest::kEmpty;
   for (const StreamCursor& cursor : cursors) {
-    history = ChainDigest(history, Raw(cursor.digest));
+    history = CombineHashes(history, Raw(cursor.digest));
   }
   return absl::StrFormat("lost-%s-%s", name, ToHex(Raw(history)));
 }

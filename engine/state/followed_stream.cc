@@ -27,7 +27,7 @@ absl::Status CheckNextRow(const Record& record, const FollowedStream& followed, 
   if (sparse) {
     RETURN_IF_ERROR(floor->Take(record, followed.cursor));
   } else if (!GUARD("follower.digest",
-                    record.digest == ChainDigest(followed.cursor.digest, record.checksum))) {
+                    record.digest == ChainDigest(followed.cursor.digest, record))) {
     return Damage(record, "the digest does not continue the known history");
   }
   if (record.tx < followed.tx || record.at < followed.at) {

@@ -87,7 +87,7 @@ absl::Status StreamFeed::CheckNext(Deadline deadline) const {
   if (!GUARD("library.page-checksum", record.checksum == RowChecksum(record))) {
     return Damage(record, "the checksum does not match the row");
   }
-  const Digest expected = ChainDigest(after_.digest(), record.checksum);
+  const Digest expected = ChainDigest(after_.digest(), record);
   if (!GUARD("library.checkpoint-digest", record.digest == expected)) {
     return has_taken_ ? Damage(record, "the digest does not continue the rows before")
                       : HistoryChangedError();

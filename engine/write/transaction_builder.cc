@@ -178,7 +178,7 @@ absl::Status TransactionBuilder::AppendRow(RecordDraft draft, const LockedState&
   row.at = OrderTime(state);
   row.payload = Payload(draft.payload);
   row.checksum = RowChecksum(row);
-  row.digest = ChainDigest(tail.digest, row.checksum);
+  row.digest = ChainDigest(tail.digest, row);
   tail.position = row.position;
   tail.digest = row.digest;
   tail.tx = row.tx;

@@ -296,7 +296,7 @@ TEST_P(JournalConformance, ConcurrentWritersMakeOneDenseOrder) {
   for (std::size_t i = 0; i < rows.size(); ++i) {
     EXPECT_EQ(rows[i].position, Position{i + 1});
     EXPECT_EQ(rows[i].tx, Tx{i + 1});
-    EXPECT_EQ(rows[i].digest, engine::ChainDigest(digest, rows[i].checksum));
+    EXPECT_EQ(rows[i].digest, engine::ChainDigest(digest, rows[i]));
     digest = rows[i].digest;
     EXPECT_TRUE(i == 0 || rows[i - 1].at <= rows[i].at);
   }
@@ -416,7 +416,7 @@ TEST_P(JournalConformance, RowsSurviveAReopening) {
   const Record three = AppendEvent("three");
   EXPECT_EQ(three.position, Position{3});
   EXPECT_EQ(three.tx, Tx{3});
-  EXPECT_EQ(three.digest, engine::ChainDigest(two.digest, three.checksum));
+  EXPECT_EQ(three.digest, engine::ChainDigest(two.digest, three));
 }
 
 TEST_P(JournalConformance, AStoreThatCanBeWrittenIsReady) {

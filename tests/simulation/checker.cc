@@ -64,7 +64,7 @@ void Checker::AddNode(const Node& node) {
   std::string fault;
   std::optional<Author> told;
   for (std::span rows = node.appended; !rows.empty(); rows = rows.subspan(1)) {
-    story_->digest = Raw(ChainDigest(engine::Digest{story_->digest}, rows.front().checksum));
+    story_->digest = Raw(ChainDigest(engine::Digest{story_->digest}, rows.front()));
     written_at_[&rows.front()] = std::min(rows.front().at, WallTime());
     for (Fact& found : FactsOfRow(rows.front(), facts)) {
       const Fact& before = facts.Of(found.subject);

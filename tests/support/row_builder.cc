@@ -38,7 +38,7 @@ RowBuilder& RowBuilder::Add(engine::StreamId stream, const std::string& key,
   row.at = state_.now;
   row.payload = engine::Payload(payload);
   row.checksum = engine::RowChecksum(row);
-  row.digest = engine::ChainDigest(tail.digest, row.checksum);
+  row.digest = engine::ChainDigest(tail.digest, row);
   tail.position = row.position;
   tail.digest = row.digest;
   rows_.push_back(std::move(row));

@@ -112,7 +112,7 @@ class Verifier {
     if (sparse) {
       RETURN_IF_ERROR(seen.floor->Take(row, seen.cursor));
       compacted_ = std::max(compacted_, row.tx);
-    } else if (row.digest != ChainDigest(seen.cursor.digest, row.checksum)) {
+    } else if (row.digest != ChainDigest(seen.cursor.digest, row)) {
       return Damaged(row, name, "the digest does not continue the rows before");
     }
     if (row.tx < seen.tx) {

@@ -63,7 +63,7 @@ absl::Status StreamPlace::TakePage(std::span<const engine::Record> rows,
                                    absl::FunctionRef<absl::Status(const engine::Record&)> use) {
   // A page is of one history, so its first row shows whether that is still the same.
   if (rows.empty() || (known_.has_value() && rows[0].position == Next(known_->position()) &&
-                       rows[0].digest != ChainDigest(known_->digest(), rows[0].checksum))) {
+                       rows[0].digest != ChainDigest(known_->digest(), rows[0]))) {
     return HistoryChanged();
   }
   for (const engine::Record& row : rows) {

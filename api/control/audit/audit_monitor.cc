@@ -167,8 +167,8 @@ void AuditMonitor::ResumeIfRepaired() {
   const engine::Record& row = rows->front();
   const auto& trail = static_cast<const projections::AuditTrail&>(*audit.image);
   if (row.checksum == engine::RowChecksum(row) &&
-      row.digest == engine::ChainDigest(audit.digest, row.checksum) &&
-      IsChainedTo(row, trail.head()) && std::exchange(retried_, row.digest) != row.digest) {
+      row.digest == engine::ChainDigest(audit.digest, row) && IsChainedTo(row, trail.head()) &&
+      std::exchange(retried_, row.digest) != row.digest) {
     store_.audit().follower().Rebuild(
         {&audit.stream, 1},
         engine::WithReason(engine::Reason::kAuditUnavailable,

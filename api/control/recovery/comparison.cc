@@ -286,8 +286,7 @@ class HistoryComparer {
     const auto is_earlier = [first](const Record& row) { return Next(row.position) < first; };
     const auto is_continued = [&](const Record& row) {
       const Record& next = kept.at(Raw(row.position) + 1 - Raw(first))->record;
-      return row.tx <= fork_.latest &&
-             next.digest == engine::ChainDigest(row.digest, next.checksum);
+      return row.tx <= fork_.latest && next.digest == engine::ChainDigest(row.digest, next);
     };
     end = std::min(end, Position{Raw(kept.back()->record.position) - 1});
     ASSIGN_OR_RETURN(const auto last,

@@ -30,7 +30,7 @@ class RecentTest : public testing::Test {
       record.flags = flags;
       record.payload = engine::Payload(std::string(100, 'x'));
       record.checksum = tx_;
-      record.digest = engine::ChainDigest(end.digest, record.checksum);
+      record.digest = engine::ChainDigest(end.digest, record);
       end = {stream, record.position, record.digest};
       recent_.Fold(record);
     }

@@ -86,7 +86,7 @@ void RetentionPlane::AppendEntries(const std::vector<engine::AuditDraft>& drafts
     row.payload = engine::Payload(
         SealAuditEntry(draft, row.position, time, row.payload.view(), {}, journal().catalogue()));
     row.checksum = RowChecksum(row);
-    row.digest = ChainDigest(row.digest, row.checksum);
+    row.digest = ChainDigest(row.digest, row);
     rows.push_back(row);
   }
   Must(transaction->Append(std::move(rows), {}));

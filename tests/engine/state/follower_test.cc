@@ -194,7 +194,7 @@ TEST_F(DamagedNewsTest, AnotherHistoryStopsTheStream) {
   DeliverDamaged([](Record& record) {
     record.payload = Payload("4");
     record.checksum = RowChecksum(record);
-    record.digest = ChainDigest(Digest{42}, record.checksum);
+    record.digest = ChainDigest(Digest{42}, record);
   });
   ExpectStoppedAfterTwo();
 }
@@ -211,7 +211,7 @@ TEST_F(DamagedNewsTest, AHoleStopsTheStreamHoweverWellTheRowIsMade) {
   DeliverDamaged([this](Record& record) {
     record.position = Position{4};
     record.checksum = RowChecksum(record);
-    record.digest = ChainDigest(Things().digest, record.checksum);
+    record.digest = ChainDigest(Things().digest, record);
   });
   ExpectStoppedAfterTwo();
 }

@@ -34,7 +34,7 @@ TEST_F(TransactionBuilderTest, AWriteThatDoesNotFitBesideOthersWaitsAndLeavesNoG
   const Record& row = builder_.rows()[2];
   EXPECT_EQ(row.position, Position{2});
   EXPECT_EQ(row.tx, Tx{2});
-  EXPECT_EQ(row.digest, ChainDigest(builder_.rows()[0].digest, row.checksum));
+  EXPECT_EQ(row.digest, ChainDigest(builder_.rows()[0].digest, row));
 }
 
 TEST_F(TransactionBuilderTest, AWriteThatDoesNotFitAloneIsInvalid) {

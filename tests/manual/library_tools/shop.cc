@@ -111,7 +111,7 @@ absl::Status Forge(const std::vector<std::string>& words) {
   row.at = state.now;
   row.payload = engine::Payload(words.at(5));
   row.checksum = RowChecksum(row);
-  row.digest = ChainDigest(tail->digest, row.checksum);
+  row.digest = ChainDigest(tail->digest, row);
   RETURN_IF_ERROR(transaction->Append({row}, {}));
   return transaction->Commit(never).why;
 }
