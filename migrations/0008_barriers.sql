@@ -1,6 +1,6 @@
 -- Makes the database refuse releases up to 0.4.0, and adds the barrier by which a program on the
--- library keeps 0.5.0 and 0.6.0 out. It also marks a restored dump of those releases. It changes
--- no record.
+-- library keeps 0.5.0 and 0.6.0 out. It also marks a restored dump of those releases, and adds
+-- the tables and routines of placed writes. It changes no record.
 --
 -- It may run again over its own objects, which `pg_restore --clean` of an older dump leaves behind.
 --
@@ -76,3 +76,393 @@ on conflict do nothing;
 
 comment on table halo_heartbeat is 'Unused. Releases 0.5.0 and 0.6.0 still read it.';
 comment on column halo_beats.feature_level is 'Always 3. Releases 0.5.0 and 0.6.0 still read it.';
+
+-- The rest is for placed writes (docs/internals/placed-writes.md). No object depends on the
+-- journal's table, so an older dump can still drop that.
+create table if not exists halo_durable (
+  tx bigint not null,
+  call_id bigint not null,
+  constraint halo_durable_pkey primary key (tx, call_id)
+);
+comment on table halo_durable is
+  'Marks. The highest one says up to which transaction placed rows are durable, and may be read.';
+
+create table if not exists halo_calls (
+  last_tx bigint not null,
+  call_id bigint not null,
+  first_tx bigint not null,
+  at timestamptz not null,
+  declarations bigint not null,
+  facts integer[],
+  constraint halo_calls_pkey primary key (last_tx, call_id)
+);
+alter table halo_calls alter facts set statistics 0, alter facts set storage external;
+comment on table halo_calls is
+  'Says for the commits of the last minutes which call made them, and which keys of indexes and '
+  'derived tables they changed.';
+
+-- Rows that are here already belong to the journal that an older dump has replaced.
+delete from halo_durable;
+delete from halo_calls;
+
+create or replace function halo_mark() returns bigint language plpgsql stable as $$
+begin
+  return (select d.tx from halo_durable d order by d.tx desc limit 1);
+end
+$$;
+comment on function halo_mark is 'Returns the highest mark, or null if there is none.';
+
+-- Postgres inlines this function, and looks for the mark only when it meets a placed row. The first
+-- placed rows of a store come with a mark below them, so without any mark no row is under way.
+create or replace function halo_readable() returns table (
+  stream_id integer, "position" bigint, tx bigint, key bytea, previous bigint, flags smallint,
+  at timestamptz, checksum bigint, digest bigint, record bytea)
+language sql stable as $$
+  select j.stream_id, j.position, j.tx, j.key, j.previous, j.flags, j.at, j.checksum, j.digest,
+    j.record
+  from halo_journal j
+  where j.flags & 16::smallint = 0::smallint
+    or j.tx <= (select coalesce(halo_mark(), 9223372036854775807))
+$$;
+comment on function halo_readable is
+  'Returns the rows of the journal, without the placed ones that a crash could still remove.';
+
+create or replace function halo_last_placed() returns bigint language plpgsql stable as $$
+begin
+  return (
+    select max(t.tx) from halo_streams s, lateral (
+      select j.tx, j.flags from halo_journal j
+      where j.stream_id = s.stream_id order by j.position desc limit 1) t
+    where t.flags & 16 <> 0);
+end
+$$;
+comment on function halo_last_placed is
+  'Returns the newest transaction that has placed the last row of a stream, marked or not.';
+
+-- The caller's commit follows those rows in the log, so it makes them durable too.
+create or replace function halo_mark_last() returns void language plpgsql as $$
+begin
+  if halo_mark() is not null then
+    insert into halo_durable select last.tx, pg_backend_pid() from halo_last_placed() last(tx)
+    where last.tx > halo_mark();
+  end if;
+end
+$$;
+comment on function halo_mark_last is
+  'Marks the rows that still lack a mark. The caller must commit synchronously.';
+
+create or replace function halo_await_mark(patience_ms integer)
+returns boolean language plpgsql as $$
+declare
+  ignored text;
+  last_placed bigint;
+  gives_up timestamptz;
+begin
+  ignored := pg_advisory_xact_lock('halo_journal'::text::regclass::integer, 0);
+  if halo_mark() is null then
+    return true;
+  end if;
+  last_placed := halo_last_placed();
+  gives_up := clock_timestamp() + patience_ms * interval '1 millisecond';
+  while last_placed > halo_mark() loop
+    if clock_timestamp() > gives_up then
+      perform halo_mark_last();
+      return false;
+    end if;
+    ignored := pg_sleep(0.001);
+  end loop;
+  return true;
+end
+$$;
+comment on function halo_await_mark is
+  'Takes the journal''s lock, and waits until all rows may be read. If it returns false, it has '
+  'made the mark itself, and the caller must commit and begin again.';
+
+-- These two differ from their earlier versions only in reading halo_readable.
+create or replace function halo_tails(chained_streams integer[])
+returns table (
+  stream_id integer, floor bigint, floor_digest bigint, floor_rows bigint, floor_sum bigint,
+  row_position bigint, tx bigint, at timestamptz, digest bigint, record bytea,
+  clock timestamptz, server_start timestamptz, journal oid, in_recovery boolean)
+language plpgsql stable as $$
+begin
+  server_start := pg_postmaster_start_time();
+  journal := to_regclass('halo_journal');
+  return query
+    select s.stream_id, s.floor, s.floor_digest, s.floor_rows, s.floor_sum, j.position, j.tx, j.at,
+      j.digest, case when s.stream_id = any(chained_streams) then j.record end,
+      clock_timestamp(), server_start, journal, pg_is_in_recovery()
+    from halo_streams s left join lateral (
+      select * from halo_readable() j
+      where j.stream_id = s.stream_id order by j.position desc limit 1) j on true
+    order by s.stream_id;
+end
+$$;
+
+create or replace function halo_catch_up(
+  streams integer[], positions bigint[], newest_of integer,
+  quiet_server timestamptz, quiet_snapshot text,
+  setting_names text[] default null, setting_values text[] default null)
+returns table (
+  server_start timestamptz, journal oid, in_recovery boolean,
+  stream_id integer, row_position bigint, tx bigint, key bytea, previous bigint, flags smallint,
+  at timestamptz, checksum bigint, digest bigint, record bytea,
+  clock timestamptz, snapshot text)
+language plpgsql volatile as $$
+declare
+  ignored pg_catalog.text;
+  returned bigint;
+  is_quiet boolean;
+begin
+  if setting_names is not null then
+    ignored := pg_catalog.set_config(setting_names[1], setting_values[1], true);
+  end if;
+  server_start := pg_postmaster_start_time();
+  in_recovery := pg_is_in_recovery();
+  clock := transaction_timestamp();
+  -- Equal snapshots of one session show the same rows, and so does any snapshot between them.
+  -- A pooler has several sessions, so the caller may name several.
+  snapshot := concat(pg_backend_pid(), ' ', pg_current_snapshot());
+  is_quiet := snapshot = any(string_to_array(quiet_snapshot, ';')) and server_start = quiet_server;
+  if is_quiet is not true then
+    for i in 2..coalesce(cardinality(setting_names), 0) loop
+      ignored := set_config(setting_names[i], setting_values[i], true);
+    end loop;
+    lock table halo_journal in access share mode;
+  end if;
+  journal := to_regclass('halo_journal');
+  return next;
+  if is_quiet then
+    return;
+  end if;
+
+  -- The newest rows come first, so that a long backlog is declined before any record is sent. The
+  -- n-th row may have an n-th of a page, which bounds the bytes without a running sum. Row 1,000
+  -- never fits. Only a larger row among the first 100 gets the exact sum.
+  return query
+    select null::timestamptz, null::oid, null::boolean, j.stream_id, j.position, j.tx, j.key,
+      j.previous, j.flags, j.at, j.checksum, j.digest,
+      case when c.id = newest_of
+        or (j.position - c.after) * greatest(octet_length(j.record), 8389) <= 8388608
+        or j.position - c.after <= 100 and 8388608 >= (
+          select sum(octet_length(k.record)) from halo_journal k
+          where k.stream_id = c.id and k.position > c.after and k.position <= j.position)
+        then j.record end,
+      null::timestamptz, null::text
+    from (select unnest(streams), unnest(positions)) c(id, after),
+      lateral (
+        select * from halo_readable() j where j.stream_id = c.id and j.position > c.after
+        order by j.position desc limit case when c.id = newest_of then 1 else 1000 end) j;
+  -- A stream that was compacted past the caller has a gap, or else three rows at least. Floors only
+  -- rise, so the later snapshot misses none.
+  get diagnostics returned = row_count;
+  if returned >= 3 then
+    if exists (
+      select from halo_streams s where s.stream_id <> newest_of
+        and s.floor > positions[array_position(streams, s.stream_id)] + 1)
+    then
+      return next;
+    end if;
+  end if;
+  -- A stricter default keeps the snapshot from before the lock. It must know the tables' files.
+  if current_setting('transaction_isolation') <> 'read committed' then
+    if 2 > (
+      select count(*) from pg_class c where c.oid = any(array[journal, to_regclass('halo_streams')])
+        and c.relfilenode = pg_relation_filenode(c.oid))
+    then
+      return next;
+    end if;
+  end if;
+end
+$$;
+
+create or replace procedure halo_place(
+  -- The rows. Their transactions count from 1, and a negative `previous` is the distance to an
+  -- earlier row of this call.
+  row_streams integer[], row_txs integer[], row_keys bytea[], row_previous bigint[],
+  row_flags smallint[], row_contents bigint[], row_records bytea[],
+  answer_keys bytea[], answer_requests bytea[], answer_bodies bytea[], answer_txs integer[],
+  -- The view on which the caller decided, and what it read there. A key and a prefix begin with the
+  -- four bytes of their stream.
+  streams integer[], positions bigint[], digests bigint[], view_tx bigint, new_keys bytea[],
+  read_keys bytea[], read_prefixes bytea[], model_streams integer[], read_facts integer[],
+  -- What later callers will compare their own reads with.
+  own_declarations bigint, changed_facts integer[], own_call bigint,
+  -- The server that the caller expects, and the caller's session.
+  server_start timestamptz, journal integer, expires timestamptz, requires_standby boolean,
+  mark bigint, setting_names text[], setting_values text[],
+  out is_done boolean, out has_standby boolean, out newest_tx bigint,
+  out news bytea, out answers bytea)
+language plpgsql as $$
+declare
+  ignored pg_catalog.text;
+  ids integer[];
+  ends bigint[];
+  end_digests bytea[];
+  harmless_txs bigint[] := '{}';
+  is_stale boolean;
+  marked bigint;
+  clock timestamptz;
+  placed_at timestamptz;
+  stamp bytea;
+  s integer;
+  row_positions bigint[];
+  row_checksums bytea[];
+  row_digests bytea[];
+  inserted bigint;
+  is_whole boolean;
+begin
+  -- A stricter default would keep the snapshot from before the lock.
+  if pg_catalog.textne(pg_catalog.current_setting('transaction_isolation'), 'read committed') then
+    commit;
+    set transaction isolation level read committed;
+  end if;
+  ignored := pg_catalog.set_config(setting_names[1], setting_values[1], true);
+  for i in 2..cardinality(setting_names) loop
+    ignored := set_config(setting_names[i], setting_values[i], true);
+  end loop;
+  is_done := false;
+  has_standby := btrim(current_setting('synchronous_standby_names'), E' \t') <> '';
+  if current_setting('transaction_read_only') = 'on' or requires_standby and not has_standby
+    or pg_postmaster_start_time() <> server_start
+  then
+    return;
+  end if;
+  ignored := pg_advisory_xact_lock_shared(mark);
+  if not pg_try_advisory_xact_lock(journal, 0) then
+    begin
+      ignored := pg_advisory_xact_lock(journal, 0);
+    exception when lock_not_available then
+      return;
+    end;
+  end if;
+
+  if cardinality(model_streams) > 0 then
+    harmless_txs := array(
+      select generate_series(k.first_tx, k.last_tx) from (
+        select * from halo_calls k where k.last_tx > view_tx order by k.last_tx limit 1000) k
+      where k.declarations = own_declarations and not k.facts && read_facts);
+  end if;
+  select array_agg(c.id), array_agg(coalesce(t.position, 0)),
+    array_agg(int8send(coalesce(t.digest, 0))), coalesce(max(t.tx), 0), max(t.at),
+    (select d.tx from halo_durable d order by d.tx desc limit 1),
+    bool_or(case
+      when c.after is null then false
+      when c.after = coalesce(t.position, 0) then c.digest <> coalesce(t.digest, 0)
+      when coalesce(t.position, 0) - c.after not between 0 and 1000 or c.floor > c.after then true
+      else exists (
+        select from halo_journal j
+        where j.stream_id = c.id and j.position between c.after and t.position and case
+          when j.position = c.after then j.digest <> c.digest
+          else int4send(c.id) || coalesce(j.key, '') = any(read_keys)
+            or c.id = any(model_streams) and j.tx <> all(harmless_txs)
+            or cardinality(read_prefixes) > 0 and exists (
+              select from unnest(read_prefixes) p
+              where substr(int4send(c.id) || coalesce(j.key, ''), 1, length(p)) = p) end) end)
+  into ids, ends, end_digests, newest_tx, placed_at, marked, is_stale
+  from (
+    select s.stream_id, s.floor, positions[array_position(streams, s.stream_id)],
+      digests[array_position(streams, s.stream_id)]
+    from halo_streams s) c(id, floor, after, digest)
+  left join lateral (
+    select j.position, j.digest, j.tx, j.at from halo_journal j
+    where j.stream_id = c.id order by j.position desc limit 1) t on true;
+  -- That query has locked the table, so nobody can replace it any more.
+  if to_regclass('halo_journal')::oid::integer <> journal then
+    return;
+  end if;
+  -- New rows would be read at once if there were no mark, or one of a journal that was longer.
+  if marked is null or marked > newest_tx then
+    delete from halo_durable d where d.tx > newest_tx;
+    insert into halo_durable values (newest_tx, ~own_call);
+  end if;
+  if cardinality(new_keys) > 0 then
+    select string_agg(record_send(row(a.key, a.request, a.answer, a.tx, a.at)), '') into answers
+    from halo_idempotency a where a.key = any(new_keys);
+  end if;
+  clock := clock_timestamp();
+  is_done := not is_stale and answers is null and clock <= expires;
+
+  if is_done and cardinality(row_streams) > 0 then
+    placed_at := greatest(placed_at, clock);
+    stamp := int8send((extract(epoch from placed_at) * 1000000)::bigint);
+    for i in 1..cardinality(row_streams) loop
+      s := array_position(ids, row_streams[i]);
+      ends[s] := ends[s] + 1;
+      row_positions[i] := ends[s];
+      if row_previous[i] < 0 then
+        row_previous[i] := ends[s] + row_previous[i];
+      end if;
+      row_checksums[i] := substr(sha256(int8send(row_contents[i]) || int8send(ends[s])
+        || int8send(row_previous[i]) || int8send(newest_tx + row_txs[i]) || stamp), 1, 8);
+      end_digests[s] := substr(sha256(end_digests[s] || row_checksums[i]), 1, 8);
+      row_digests[i] := end_digests[s];
+    end loop;
+    insert into halo_journal
+      (stream_id, position, tx, key, previous, flags, at, checksum, digest, record)
+    select unnest(row_streams), unnest(row_positions), newest_tx + unnest(row_txs),
+      unnest(row_keys), nullif(unnest(row_previous), 0), unnest(row_flags), placed_at,
+      ('x' || encode(unnest(row_checksums), 'hex'))::bit(64)::bigint,
+      ('x' || encode(unnest(row_digests), 'hex'))::bit(64)::bigint, unnest(row_records);
+    get diagnostics inserted = row_count;
+    is_whole := inserted >= cardinality(row_streams);
+    if cardinality(answer_keys) > 0 then
+      insert into halo_idempotency (key, request, answer, tx, at)
+      select unnest(answer_keys), unnest(answer_requests), unnest(answer_bodies),
+        newest_tx + unnest(answer_txs), placed_at;
+      get diagnostics inserted = row_count;
+      is_whole := is_whole and inserted >= cardinality(answer_keys);
+    end if;
+    insert into halo_calls values (newest_tx + row_txs[cardinality(row_txs)], own_call,
+      newest_tx + 1, placed_at, own_declarations, changed_facts);
+    -- A trigger, a rule or a policy can drop a row without a word.
+    if not (is_whole and found) or clock_timestamp() > expires then
+      rollback;
+      is_done := false;
+      return;
+    end if;
+    newest_tx := newest_tx + row_txs[cardinality(row_txs)];
+  end if;
+
+  -- This commit frees the lock without waiting for the disk, and ends the settings.
+  ignored := set_config('synchronous_commit', 'off', true);
+  commit and chain;
+  ignored := pg_catalog.set_config(setting_names[1], setting_values[1], true);
+  for i in 2..cardinality(setting_names) loop
+    ignored := set_config(setting_names[i], setting_values[i], true);
+  end loop;
+  if current_setting('synchronous_commit') not in ('on', 'remote_apply') then
+    ignored := set_config('synchronous_commit', 'on', true);
+  end if;
+  if current_setting('transaction_timeout', true) <> '0' then
+    ignored := set_config('transaction_timeout', '0', true);
+  end if;
+  ignored := pg_advisory_xact_lock_shared(mark);
+  -- The reply has the columns of halo_catch_up, whose comments explain the bound on its size.
+  select string_agg(record_send(n), '') into news from (
+    select server_start, journal, false, null::integer, null::bigint, null::bigint, null::bytea,
+      null::bigint, null::smallint, null::timestamptz, null::bigint, null::bigint, null::bytea,
+      clock
+    union all
+    select null, null, null, j.stream_id, j.position, j.tx, j.key, j.previous, j.flags, j.at,
+      j.checksum, j.digest,
+      case when (j.position - c.after) * greatest(octet_length(j.record), 4096) <= 8388608
+        then j.record end,
+      null
+    from (select unnest(streams), unnest(positions)) c(id, after),
+      lateral (
+        select * from halo_journal j
+        where j.stream_id = c.id and j.position > c.after
+          and j.position <= ends[array_position(ids, c.id)]
+        order by j.position desc limit 2048) j) n;
+  -- Every reply rests on those rows, so it too waits for their mark.
+  insert into halo_durable values (newest_tx, own_call);
+  if not found then
+    raise 'a trigger, a rule or a policy has dropped the mark';
+  end if;
+  commit;
+end
+$$;
+comment on procedure halo_place is
+  'Takes the journal''s lock, and appends the rows unless something that the caller read has '
+  'changed. It returns the news once they are durable, or no news if it could not look.';

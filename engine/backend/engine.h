@@ -48,7 +48,8 @@ class Engine {
   // Overwrites a part of what deleted rows have left in the store's files. Call it with 0, and then
   // with each result until that is 0. Writes wait during a call. Fails with kUnavailable while
   // another program reads or writes the files; repeat the call later. Fails with
-  // kFailedPrecondition if it cannot clear these files. A backend without files does nothing.
+  // kFailedPrecondition if it cannot clear these files. Postgres removes only the hashes of keys
+  // that placed writes have stored.
   virtual absl::StatusOr<std::uint64_t> ClearFreeSpace(std::uint64_t /*done*/,
                                                        Deadline /*deadline*/) {
     return 0;

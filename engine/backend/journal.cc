@@ -4,6 +4,7 @@
 #include <array>
 #include <cstring>
 
+#include "engine/backend/placement.h"
 #include "engine/base/checksum.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
@@ -98,6 +99,10 @@ Digest ChainDigest(Digest before, const Record& row) {
 Digest CombineHashes(Digest first, std::uint64_t second) {
   const std::uint64_t words[] = {Raw(first), second};  // The build requires little-endian.
   return Digest{Checksum64({reinterpret_cast<const char*>(words), sizeof(words)})};
+}
+
+std::unique_ptr<PlacedTransaction> Journal::BeginPlaced() {
+  return nullptr;
 }
 
 absl::StatusOr<std::vector<Timestamp>> Journal::ReplaceAnswers(Timestamp /*from*/,

@@ -170,6 +170,10 @@ struct CommitOutcome {
   absl::Status why;  // Ok exactly when kCommitted.
 };
 
+// These two are in engine/backend/placement.h.
+struct Dependencies;
+class PlacedTransaction;
+
 // An open transaction: it holds the journal's lock from `Begin` until it commits or is dropped.
 // Dropping it rolls it back and leaves no trace.
 //
@@ -196,6 +200,10 @@ class Transaction {
   // Fails as CheckAppend (engine/append_check.h) does: kInvalidArgument over a limit, kAborted for
   // rows that do not follow the tails that Read showed. Nothing was written then.
   virtual absl::Status Append(std::vector<Record> rows, std::vector<KeptAnswer> answers) = 0;
+
+  // Lets the commit store what its rows change, so that placed transactions need not conflict with
+  // them. `dependencies` must outlive the commit.
+  virtual void NoteChanges(const Dependencies& /*dependencies*/) {}
 
   // Ends the transaction, whatever the outcome. Call nothing after it. What the store has not begun
   // to write by `deadline` is not written, also when the request for it is still on its way then:
@@ -325,6 +333,13 @@ class Journal {
 
   // Returns null unless the guess is likely to be right; call Begin in that case. Never blocks.
   virtual std::unique_ptr<OptimisticTransaction> BeginOptimistic() { return nullptr; }
+
+  // Returns null if the backend cannot place rows, or not at this moment. Never blocks.
+  virtual std::unique_ptr<PlacedTransaction> BeginPlaced();
+
+  // Removes up to about `limit` rows that placed transactions no longer need, and returns their
+  // number, or `limit` if there may be more.
+  virtual absl::StatusOr<int> SweepPlacements(int /*limit*/, Deadline /*deadline*/) { return 0; }
 
   // The news after `after` from a snapshot taken after this call began (a flight).
   virtual absl::StatusOr<News> ReadAfter(const Cursors& after, Deadline deadline) = 0;

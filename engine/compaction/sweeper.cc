@@ -28,7 +28,8 @@ void SweepExpired(KeyValue& key_value, Journal& journal, TrustedClock& clock,
   const auto may_remove = [&] {
     return (is_stopping == nullptr || !*is_stopping) && GUARD("sweeper.clock", clock.Now().ok());
   };
-  for (bool has_rows = true, has_answers = true; has_rows || has_answers;) {
+  for (bool has_rows = true, has_answers = true, has_marks = true;
+       has_rows || has_answers || has_marks;) {
     has_rows = has_rows && may_remove() &&
                RemoveBatch("expired key-value rows could not be removed",
                            key_value.Sweep(kBatch, Deadline::After(kBatchTime)));
@@ -36,6 +37,9 @@ void SweepExpired(KeyValue& key_value, Journal& journal, TrustedClock& clock,
         has_answers && may_remove() &&
         RemoveBatch("expired idempotency keys could not be pruned",
                     journal.PruneAnswers(kAnswerLifetime, kBatch, Deadline::After(kBatchTime)));
+    has_marks = has_marks && may_remove() &&
+                RemoveBatch("the marks of placed writes could not be removed",
+                            journal.SweepPlacements(kBatch, Deadline::After(kBatchTime)));
   }
 }
 

@@ -1,4 +1,4 @@
-// Sweeper removes expired key-value rows and stored responses, so that they take no room. Each
+// Sweeper removes expired key-value rows, stored responses and the marks of placed writes. Each
 // replica does; they pass each other's rows by.
 
 #pragma once

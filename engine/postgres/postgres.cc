@@ -120,6 +120,11 @@ class PostgresEngine final : public Engine {
     return AdmitServer({connection, statements_, lives_, deadline});
   }
 
+  absl::StatusOr<std::uint64_t> ClearFreeSpace(std::uint64_t /*done*/, Deadline deadline) override {
+    RETURN_IF_ERROR(journal_.ClearFacts(deadline));
+    return 0;
+  }
+
   void BeginShutdown() override { shutdown_->Begin(); }
   std::string backend() const override { return "postgres"; }
 
@@ -222,7 +227,7 @@ absl::StatusOr<std::string> IdentityOf(Connection& connection, const std::string
              " || (select oid from pg_catalog.pg_database where datname ="
              " pg_catalog.current_database())::text || ' '"
              " || coalesce(pg_catalog.to_regclass($1)::pg_catalog.oid::text, '')",
-             statements.journal);
+             statements.quoted_schema + ".halo_journal");
     identity = row[0][0].as<std::string>();
     return absl::OkStatus();
   }));

@@ -136,6 +136,17 @@ std::vector<JobHealth> HealthOfJobs(StoreCore& core, const View& view) {
   return jobs;
 }
 
+void AddWriteMetrics(const Committer::Counters& counters, Samples& metrics) {
+  metrics.Counter("halo_writes_placed_total",
+                  "Writes whose rows the database has numbered and dated.",
+                  counters.writes.front());
+  for (std::size_t pin = 1; pin < kPinNames.size(); ++pin) {
+    metrics.Counter("halo_writes_pinned_total",
+                    "Writes that were not placed, by the reason of their batch.",
+                    counters.writes[pin], {{"reason", std::string(kPinNames[pin])}});
+  }
+}
+
 void AddOwnMetrics(StoreCore& core, const StoreHealth& health, Samples& metrics) {
   metrics.Gauge("halo_ready", "Whether this process can read and write.",
                 health.ready.ok() ? 1 : 0);
@@ -201,6 +212,7 @@ std::string Store::Metrics() const {
   Samples metrics;
   AddRuntimeMetrics(core_->runtime(), metrics);
   AddOwnMetrics(*core_, Health(), metrics);
+  AddWriteMetrics(core_->runtime().committer().counters(), metrics);
   return MetricsText(metrics);
 }
 

@@ -9,6 +9,7 @@
 #include "engine/runtime/own_store.h"
 #include "engine/store/core.h"
 #include "engine/store/own_streams.h"
+#include "engine/tables/dependencies.h"
 #include "engine/tables/table_projection.h"
 
 namespace engine::inline libhalo {
@@ -61,6 +62,7 @@ RuntimeSetup StoreCore::MakeSetup() {
   RuntimeSetup setup;
   setup.options.max_queue += options_.max_calls;  // Blocking calls keep places of their own.
   setup.committer.lingers = true;
+  setup.committer.describe = DescribeTables(declared_, kOwnLineageStream);
   if (options_.clock != nullptr) {
     setup.options.local_clock = options_.clock;
   }

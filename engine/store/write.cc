@@ -18,6 +18,7 @@ struct WriteSteps {
   std::function<absl::Status(ViewReader& state, std::optional<std::string>& result)> decide;
   // Optional. It gets the stored answer in a retry.
   std::function<absl::Status(std::string_view answer)> repeat = {};
+  Pin pin = Pin::kJob;
 };
 
 using WriteCallback = Store::Callback<absl::StatusOr<WriteResult>>;
@@ -49,6 +50,12 @@ class WriteCall final : public Call {
     bool IsFormerAnswer(const KeptAnswer& kept) const override { return IsOfAnyTenant(kept); }
     const Fence* fence() const override {
       return GUARD("library.fence", !call->fence_) ? nullptr : &*call->fence_;
+    }
+    Pin pin() const override {
+      if (GUARD_AGAINST("placed.fence-pins", call->fence_.has_value())) {
+        return Pin::kFence;
+      }
+      return call->audit_ ? Pin::kAudit : call->steps_.pin;
     }
     Proposal Decide(const DecideContext& context) override { return call->Decide(context, result); }
     std::string AnswerToKeep(const CommandOutcome& /*outcome*/) override {
@@ -192,6 +199,7 @@ void StartWrite(StoreCore& core, const TypelessWrite& write, const WriteOptions&
       return decision;
     });
   }};
+  steps.pin = Pin::kNone;
   if (stores_result) {
     steps.repeat = std::bind_front(LoadResult, std::cref(write));
   }

@@ -1,6 +1,7 @@
 #include "engine/tables/declarations.h"
 
 #include <algorithm>
+#include <cstring>
 #include <set>
 
 #include <absl/strings/str_format.h>
@@ -140,6 +141,12 @@ absl::StatusOr<const Place*> Declarations::Locate(const Stream& declared) const 
   return absl::InvalidArgumentError(
       absl::StrFormat("%s%s was not given to Store::Open; use that object or a copy of it",
                       declared.definition().source == nullptr ? "stream " : "", declared.name()));
+}
+
+const Place& Declarations::PlaceOf(std::string_view fact) const {
+  std::uint32_t number = 0;
+  std::memcpy(&number, fact.data(), sizeof(number));  // The build requires little-endian.
+  return places_[number];
 }
 
 absl::Status Declarations::CheckHasRecords(const Stream& stream) const {

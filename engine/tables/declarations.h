@@ -48,6 +48,9 @@ class Declarations {
   // Fails with kInvalidArgument unless Open got this object or a copy. Another one with the same
   // number could have another type of state.
   absl::StatusOr<const Place*> Locate(const Stream& declared) const;
+  const std::vector<Place>& places() const { return places_; }
+  // Returns the place whose `facts` begin this fact.
+  const Place& PlaceOf(std::string_view fact) const;
   // Fails as Locate does, and also for an index or a derived table.
   absl::Status CheckHasRecords(const Stream& stream) const;
 

@@ -65,6 +65,13 @@ absl::Status CheckIndexesKnown(const TableImage& image) {
   return image.CheckNoneStopped();
 }
 
+Timestamp ViewReader::now() const {
+  if (!GUARD("placed.time-pins", context_ == nullptr)) {
+    context_->footprint.NeedPlace(Pin::kTime);
+  }
+  return now_ ? *now_ : now_.emplace(clock_());
+}
+
 const Place* ViewReader::Locate(const Stream& declared) const {
   const absl::StatusOr<const Place*> place = declared_.Locate(declared);
   // Only a past state has a stream that is not healthy.

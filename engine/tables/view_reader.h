@@ -21,7 +21,7 @@ class ViewReader final : public Reader {
 
   std::uint64_t Version(const Stream& table, std::string_view key) const override;
   Checkpoint End(const Stream& stream) const override;
-  Timestamp now() const override { return now_ ? *now_ : now_.emplace(clock_()); }
+  Timestamp now() const override;
 
   const View& view() const { return view_; }
   // An accessor cannot fail, so it notes its error here and returns nothing.
@@ -61,6 +61,7 @@ class ViewReader final : public Reader {
   IndexTree::Snapshots CompleteEntriesOf(const Place& index) const;
 
   absl::Status Add(Change change, Trial& trial);
+  void NoteFunctionsOf(const TableSpec& table) const;
   absl::Status TryRecord(const Place& table, const TableRow* before, const Record& record,
                          Trial& trial);
   absl::Status TryDerived(const TableSpec& table, const Record& event, Trial& trial);

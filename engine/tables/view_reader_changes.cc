@@ -141,12 +141,30 @@ absl::Status ViewReader::Add(Change change, Trial& trial) {
   if (!record.key.empty() || !place.table->derived.empty()) {
     record.payload = Payload(change.payload);
   }
+  NoteFunctionsOf(*place.table);
   RETURN_IF_ERROR(TryRecord(place, before, record, trial));
   RETURN_IF_ERROR(TryDerived(*place.table, record, trial));
   ++counts_[stream.id()];
   records_.push_back({stream.id(), std::move(record.key), record.previous, record.flags,
                       std::move(change.payload)});
   return absl::OkStatus();
+}
+
+void ViewReader::NoteFunctionsOf(const TableSpec& table) const {
+  const auto needs_place = [](const Stream& stream) { return stream.definition().needs_place; };
+  if (GUARD_AGAINST("placed.table-pins", needs_place(table.stream)) ||
+      GUARD_AGAINST("placed.derived-pins", std::ranges::any_of(table.derived, needs_place))) {
+    context_->footprint.NeedPlace(Pin::kTable);
+  }
+  if (table.indexes.empty() && table.derived.empty()) {
+    return;
+  }
+  // Another process may have the model that this one has lost.
+  const TableImage& image = TableImage::In(view_, table.stream);
+  const auto has_fault = [](const auto& derived) { return !derived.fault.ok(); };
+  if (!CheckIndexesKnown(image).ok() || std::ranges::any_of(image.derived, has_fault)) {
+    context_->footprint.NoteUnknownWrites();
+  }
 }
 
 absl::Status ViewReader::TryRecord(const Place& table, const TableRow* before, const Record& record,

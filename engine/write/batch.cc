@@ -1,6 +1,7 @@
 #include "engine/write/batch.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include <absl/strings/str_format.h>
@@ -34,9 +35,52 @@ void AddTerms(const Command& command, Question& question) {
   }
 }
 
+Question QuestionOf(const std::deque<PendingCommand>& commands, Cursors after) {
+  Question question{.after = std::move(after)};
+  for (const bool is_late : {false, true}) {
+    for (const PendingCommand& pending : commands) {
+      if (pending.is_key_unchecked == is_late) {
+        AddTerms(*pending.command, question);
+        question.optional_answers += is_late ? 1 : 0;
+      }
+    }
+  }
+  if (std::ranges::any_of(commands, [](const auto& one) {
+        return one.stage >= PendingCommand::Stage::kAllKeysRead;
+      })) {
+    question.optional_answers = 0;
+  }
+  return question;
+}
+
 void Batch::MakeOptimistic(const Batch* earlier) {
   is_optimistic_ = true;
   earlier_ = earlier;
+}
+
+void Batch::SetPlacing(Pin pin, const Describe* describe) {
+  pin_ = pin;
+  is_to_be_placed_ = pin == Pin::kNone;
+  describe_ = describe;
+  if (describe != nullptr) {
+    dependencies_.emplace();
+  }
+}
+
+bool Batch::NotePin(Pin pin) {
+  if (is_to_be_placed_ && GUARD_AGAINST("placed.pins", pin != Pin::kNone)) {
+    pin_ = pin;
+    return true;
+  }
+  return false;
+}
+
+void Batch::NoteDependencies(const Footprint& footprint, const View& view) {
+  if (!footprint.has_all_writes()) {
+    dependencies_.reset();
+  } else if (dependencies_) {
+    (*describe_)(footprint, view, *dependencies_);
+  }
 }
 
 bool Batch::Conflicts(const Footprint& footprint) const {
@@ -102,7 +146,7 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
   if (const std::optional<Verdict> plain = JudgeTerms(pending, state)) {
     return *plain;
   }
-  if (IsFull() || Conflicts(pending.last)) {
+  if (IsFull() || Conflicts(pending.last) || NotePin(pending.command->pin())) {
     return Verdict::kDeferred;
   }
   Footprint footprint;
@@ -119,6 +163,11 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
   if (!GUARD("committer.conflict", !Conflicts(footprint))) {
     pending.last = std::move(footprint);
     pending.shares_commit = proposal.shares_commit;
+    return Verdict::kDeferred;
+  }
+  NoteDependencies(footprint, view);
+  if (NotePin(footprint.pin()) ||
+      (is_to_be_placed_ && builder_.BeginsBranch(proposal, view, state) && NotePin(Pin::kBranch))) {
     return Verdict::kDeferred;
   }
   if (GUARD_AGAINST("committer.recovering",
@@ -244,10 +293,11 @@ void Batch::Finish(CommandOutcome::Kind kind, const absl::Status& why) {
     const auto records =
         written ? std::span<const Record>(rows()).subspan(kept.rows.first, kept.rows.count)
                 : std::span<const Record>();
-    kept.pending.command->Finish({.kind = kind,
-                                  .why = why,
-                                  .tx = written ? records.back().tx : Tx::kBeforeFirst,
-                                  .records = records});
+    kept.pending.command->Finish(
+        {.kind = kind,
+         .why = why,
+         .tx = written ? Tx{Raw(records.back().tx) + tx_shift_} : Tx::kBeforeFirst,
+         .records = is_to_be_placed_ ? std::span<const Record>() : records});
   }
   kept_.clear();
 }
@@ -279,6 +329,13 @@ void Batch::ReleaseAnswers() {
     held.pending.command->Finish(
         {.kind = held.kind, .why = held.why, .tx = held.tx, .answer = held.answer});
   }
+}
+
+std::vector<PendingCommand> Batch::TakeBackAll() {
+  std::vector<PendingCommand> taken = TakeBack();
+  std::ranges::move(TakeBackHeld(), std::back_inserter(taken));
+  std::ranges::stable_sort(taken, {}, &PendingCommand::arrived);
+  return taken;
 }
 
 std::vector<PendingCommand> Batch::TakeBackHeld() {

@@ -6,7 +6,9 @@
 
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,6 +19,7 @@
 #include "engine/write/audit_debts.h"
 #include "engine/write/command.h"
 #include "engine/write/footprint.h"
+#include "engine/write/placing.h"
 #include "engine/write/transaction_builder.h"
 
 namespace engine::inline libhalo {
@@ -40,6 +43,10 @@ struct PendingCommand {
     kAlone,        // It gets a transaction to itself, and fails if that does.
   };
 
+  void Advance(Stage to) { stage = std::max(stage, to); }
+  // The first failure may be anybody's. After the second, the command is tried alone.
+  void AdvanceAfterFailure() { Advance(stage < Stage::kRetried ? Stage::kRetried : Stage::kAlone); }
+
   std::unique_ptr<Command> command;
   std::string tenant = {};  // Tenants take turns in the queue.
   Stage stage = Stage::kNew;
@@ -60,6 +67,10 @@ struct PendingCommand {
 // Adds the command's key, and its fence unless that is there.
 void AddTerms(const Command& command, Question& question);
 
+// Returns the question that these commands need. Keys that came during the wait for the lock are
+// nearly always new, so the store may skip them, unless such a key has just failed a batch.
+Question QuestionOf(const std::deque<PendingCommand>& commands, Cursors after);
+
 // One thread; never blocks.
 class Batch {
  public:
@@ -78,6 +89,16 @@ class Batch {
   // answer, and assumes that fences hold. `earlier`, if not null, has committed, but the view may
   // not show its rows yet.
   void MakeOptimistic(const Batch* earlier);
+  // Makes the batch collect its dependencies with `describe`, which must outlive it, and says why
+  // it is pinned. With Pin::kNone it is to be placed. Judge then defers a command that needs its
+  // exact place, and pin() has the reason.
+  void SetPlacing(Pin pin, const Describe* describe);
+  Pin pin() const { return pin_; }
+  bool is_to_be_placed() const { return is_to_be_placed_; }
+  // Null if they were not collected, or may lack a change.
+  const Dependencies* dependencies() const { return dependencies_ ? &*dependencies_ : nullptr; }
+  // Gives the commands the numbers that the database has chosen. REQUIRES: there are rows.
+  void NotePlace(Tx last_tx) { tx_shift_ = Raw(last_tx) - Raw(rows().back().tx); }
   // Lets `lineage`, if not null, put its record before the first command's rows.
   void SetLineage(LineageWriter* lineage) { builder_.SetLineage(lineage); }
 
@@ -125,6 +146,8 @@ class Batch {
   void ReleaseAnswers();
   // Discards the held answers and gives their commands back, unfinished.
   std::vector<PendingCommand> TakeBackHeld();
+  // Gives the commands of both kinds back, in the order of their arrival.
+  std::vector<PendingCommand> TakeBackAll();
 
  private:
   struct Kept {
@@ -148,6 +171,9 @@ class Batch {
                           const LockedState& state);
   Verdict Refuse(PendingCommand& pending, const CommandOutcome& outcome);
   Verdict Hold(PendingCommand& pending, const CommandOutcome& outcome);
+  // Returns whether the command has pinned a batch that was to be placed.
+  bool NotePin(Pin pin);
+  void NoteDependencies(const Footprint& footprint, const View& view);
   bool Conflicts(const Footprint& footprint) const;
   bool ConflictsWithEarlierBatch(const Footprint& footprint) const;
   absl::Status CheckMayWrite(const Command& command, const Proposal& proposal) const;
@@ -162,6 +188,11 @@ class Batch {
   bool is_optimistic_ = false;
   const Batch* earlier_ = nullptr;  // Only Judge looks at it.
   bool has_later_rounds_ = false;
+  Pin pin_ = Pin::kAlone;
+  bool is_to_be_placed_ = false;
+  const Describe* describe_ = nullptr;
+  std::optional<Dependencies> dependencies_;
+  std::uint64_t tx_shift_ = 0;
   ChangedFacts changed_;  // By this round.
   ChangedFacts changed_before_;
   std::vector<Kept> kept_;

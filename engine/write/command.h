@@ -129,6 +129,10 @@ class Command {
   // The term that it acts in; null: in none. The same at every call.
   virtual const Fence* fence() const { return nullptr; }
 
+  // Says why the database may not place its rows, as far as that is known before Decide. If they
+  // are placed, AnswerToKeep gets provisional numbers, and Finish gets no records.
+  virtual Pin pin() const { return Pin::kJob; }
+
   // Judges the command. Can be called again, with a newer view: everything kept from the call
   // before is void then. Reads only through the view, notes each fact in the footprint.
   virtual Proposal Decide(const DecideContext& context) = 0;

@@ -5,11 +5,15 @@
 #include <memory>
 
 #include "engine/base/guard.h"
+#include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 
 namespace engine::inline libhalo {
 namespace {
+
+// Between two attempts to reach the store while an outcome is unknown.
+constexpr Duration kSettleInterval = std::chrono::milliseconds(50);
 
 using LastRows = std::map<StreamId, const Record*>;
 
@@ -71,6 +75,27 @@ absl::StatusOr<bool> HasCommitted(Journal& journal, const Appending& sent,
     }
   }
   return true;
+}
+
+std::optional<bool> AskUntilResolved(
+    Batch& batch, CommandQueue& queue,
+    absl::FunctionRef<absl::StatusOr<bool>(Deadline)> has_committed) {
+  const absl::Status unknown = absl::UnknownError("the store did not answer the commit in time");
+  Log(Severity::kWarning, "commit outcome unknown, resolving", {{"rows", batch.rows().size()}});
+  for (batch.FinishLate(unknown); !batch.empty(); batch.FinishLate(unknown)) {
+    const Deadline deadline = batch.EarliestDeadline();
+    const absl::StatusOr<bool> present = has_committed(deadline);
+    if (present.ok()) {
+      Log(Severity::kInfo, "commit outcome resolved", {{"committed", *present}});
+      return *present;
+    }
+    if (absl::IsOutOfRange(present.status()) ||
+        queue.WaitForStop(Deadline::After(kSettleInterval).EarlierOf(deadline))) {
+      break;
+    }
+  }
+  batch.Finish(CommandOutcome::Kind::kUnknown, unknown);
+  return std::nullopt;
 }
 
 }  // namespace engine::inline libhalo

@@ -4,10 +4,13 @@
 
 #include <optional>
 
+#include <absl/functional/function_ref.h>
 #include <absl/status/statusor.h>
 
 #include "engine/backend/append_check.h"
 #include "engine/backend/journal.h"
+#include "engine/write/batch.h"
+#include "engine/write/command_queue.h"
 
 namespace engine::inline libhalo {
 
@@ -18,5 +21,11 @@ namespace engine::inline libhalo {
 // Fails with kOutOfRange if compaction has removed the evidence. After any other error, ask again.
 absl::StatusOr<bool> HasCommitted(Journal& journal, const Appending& sent,
                                   std::optional<Timestamp> expires, Deadline deadline);
+
+// Asks until it knows whether the batch has committed. It ends the commands that run out of time
+// meanwhile, and returns nothing if none is left. It gives up when the queue stops.
+std::optional<bool> AskUntilResolved(
+    Batch& batch, CommandQueue& queue,
+    absl::FunctionRef<absl::StatusOr<bool>(Deadline)> has_committed);
 
 }  // namespace engine::inline libhalo

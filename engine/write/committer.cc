@@ -4,8 +4,6 @@
 #include <iterator>
 #include <utility>
 
-#include <absl/strings/str_format.h>
-
 #include "engine/base/commit_times.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -17,12 +15,10 @@
 #include "engine/write/commit_resolution.h"
 #include "engine/write/lineage_writer.h"
 #include "engine/write/rounds.h"
+#include "engine/write/writers_view.h"
 
 namespace engine::inline libhalo {
 namespace {
-
-// Between two attempts to reach the store while an outcome is unknown.
-constexpr Duration kSettleInterval = std::chrono::milliseconds(50);
 
 constexpr int kMaxDeferrals = 2;
 
@@ -32,59 +28,12 @@ std::size_t WindowFor(const BatchLimits& limits) {
   return 2 * std::clamp<std::size_t>(limits.commands, 256, SIZE_MAX / 2);
 }
 
-using Stage = PendingCommand::Stage;
-
-void Advance(PendingCommand& pending, Stage stage) {
-  pending.stage = std::max(pending.stage, stage);
-}
-
-// The first failure may be anybody's. After the second, the command is tried alone.
-void AdvanceAfterFailure(PendingCommand& pending) {
-  Advance(pending, pending.stage < Stage::kRetried ? Stage::kRetried : Stage::kAlone);
-}
-
-// The batch's own rows, as news after the tails that were read under the lock.
-News OwnNews(const std::vector<Record>& rows, const LockedState& state) {
-  News news;
-  news.origin = state.news.origin;
-  news.rows.reserve(rows.size());
-  for (const StreamTail& tail : state.tails) {
-    const std::size_t before = news.rows.size();
-    std::ranges::copy_if(rows, std::back_inserter(news.rows),
-                         [&tail](const Record& row) { return row.stream == tail.stream; });
-    if (news.rows.size() > before) {
-      news.after.push_back({tail.stream, tail.position, tail.digest});
-    }
-  }
-  return news;
-}
-
-// Returns the question that these commands need. Keys that came during the wait for the lock are
-// nearly always new, so the store may skip them, unless such a key has just failed a batch.
-Question QuestionOf(const std::deque<PendingCommand>& commands, Cursors after) {
-  Question question{.after = std::move(after)};
-  for (const bool is_late : {false, true}) {
-    for (const PendingCommand& pending : commands) {
-      if (pending.is_key_unchecked == is_late) {
-        AddTerms(*pending.command, question);
-        question.optional_answers += is_late ? 1 : 0;
-      }
-    }
-  }
-  if (std::ranges::any_of(commands,
-                          [](const auto& one) { return one.stage >= Stage::kAllKeysRead; })) {
-    question.optional_answers = 0;
-  }
+const Question& NoQuestion() {
+  static const auto& question = *new Question;
   return question;
 }
 
-// Rows that were there are gone, and no other life of the store answered: someone took them.
-void ConfirmAnew(Journal& journal, Follower& follower, Deadline patience) {
-  follower.Doubt();
-  if (const absl::Status confirmed = ConfirmHistory(journal, follower, patience); !confirmed.ok()) {
-    Log(Severity::kWarning, "history not confirmed", {{"error", confirmed.ToString()}});
-  }
-}
+using Stage = PendingCommand::Stage;
 
 // Whether another try of the same commands may well succeed.
 bool IsTheStoresFault(const absl::Status& why) {
@@ -148,8 +97,87 @@ void Committer::CommitUntilStopped() {
   }
 }
 
+bool Committer::RunPlaced(Leftovers& left) {
+  const Duration began = options_.clock->SinceBoot();
+  pin_ = policy_.Choose(follower_.ViewForWriters()->tx, began);
+  if (pin_ != Pin::kNone) {
+    return false;
+  }
+  FinishAll(left);
+  Commands commands = queue_->TakeNextForGuess();
+  const auto transaction = commands.empty() ? nullptr : journal_.BeginPlaced();
+  const ViewPtr view = follower_.ViewForWriters();
+  const LockedState state =
+      ProvisionalState(journal_.catalogue(), *view, transaction ? transaction->origin() : Origin());
+  if (!transaction || view->cursors().size() < view->streams.size() || !view->Whole().ok() ||
+      !follower_.Deliver(state.news)) {
+    pin_ = commands.empty() ? Pin::kConflict : Pin::kOther;
+    queue_->PutBack(std::move(commands));
+    return false;
+  }
+  Batch batch = NewBatch(NoQuestion(), absl::OkStatus());
+  batch.MakeOptimistic(nullptr);
+  JudgeAll(commands, *view, state, batch);
+  pin_ = batch.rows().size() > kMaxPlacedRows || !batch.dependencies() ? Pin::kOther : batch.pin();
+  // A few conflicting commands can wait for the next batch. Many are faster in rounds.
+  const auto waits = [&batch](const auto& pending) { return batch.WaitsForRound(pending); };
+  if (std::cmp_greater(4 * std::ranges::count_if(commands, waits), batch.size())) {
+    pin_ = Pin::kConflict;
+    policy_.NoteConflicts(began);
+  }
+  queue_->PutBack(std::move(commands));
+  if (pin_ != Pin::kNone) {
+    std::vector<PendingCommand> taken = batch.TakeBackAll();
+    queue_->PutBack({std::make_move_iterator(taken.begin()), std::make_move_iterator(taken.end())});
+    MutexLock lock(mutex_);
+    counters_.commands -= taken.size();  // They are judged again.
+    return false;
+  }
+  if (!batch.empty() || batch.holds_answers()) {
+    CommitPlaced(*transaction, std::move(batch), *view, began);
+  }
+  return true;
+}
+
+void Committer::CommitPlaced(PlacedTransaction& transaction, Batch batch, const View& view,
+                             Duration began) {
+  Question assumed{.after = view.cursors()};
+  batch.AddTermsTo(assumed);
+  const Duration sent = options_.clock->SinceBoot();
+  const auto [outcome, found] =
+      transaction.Commit({batch.rows(), batch.answers(), assumed, view.tx, *batch.dependencies()},
+                         batch.EarliestDeadline());
+  if (outcome.kind == CommitOutcome::Kind::kFailed) {
+    return Missed(batch, assumed, found);
+  }
+  EndHeldAnswers(batch, outcome);
+  std::optional<Tx> last_tx;
+  const auto resolve = [&](Deadline deadline) -> absl::StatusOr<bool> {
+    ASSIGN_OR_RETURN(last_tx, transaction.Resolve(deadline));
+    return last_tx.has_value();
+  };
+  if (found) {
+    last_tx = found->last_tx;
+    NoteCommit(transaction.origin(), began, sent);
+  } else if (batch.empty() || !AwaitOutcome(batch, resolve).value_or(false)) {
+    return Missed(batch, assumed, std::nullopt);  // The plain way finds the cause.
+  }
+  // The writes are durable, so they are answered even if this process cannot fold them yet.
+  if (!(found && follower_.Deliver(found->news) && found->news.complete) && !batch.empty()) {
+    CatchUpFully(journal_, follower_, batch.EarliestDeadline()).IgnoreError();
+  }
+  if (last_tx && !batch.empty()) {
+    policy_.NoteCommit(Tx{Raw(*last_tx) - Raw(batch.rows().back().tx) + Raw(view.tx) + 1}, *last_tx,
+                       sent);
+    batch.NotePlace(*last_tx);
+    Answer(batch);
+  }
+}
+
 bool Committer::RunOptimistic(Leftovers& left) {
-  static const auto& no_question = *new Question;
+  if (options_.describe && RunPlaced(left)) {
+    return true;
+  }
   const Duration began = options_.clock->SinceBoot();
   // The commands are taken first, so that the transaction's clock is not before their arrival.
   Commands commands = queue_->TakeNextForGuess();
@@ -165,7 +193,7 @@ bool Committer::RunOptimistic(Leftovers& left) {
     queue_->PutBack(std::move(commands));
     return AnswerLast(left);
   }
-  Batch batch = NewBatch(no_question, absl::OkStatus());
+  Batch batch = NewBatch(NoQuestion(), absl::OkStatus());
   batch.MakeOptimistic(left.last ? &left.last->batch : nullptr);
   JudgeAll(commands, *view, transaction->expected(), batch);
   queue_->PutBack(std::move(commands));
@@ -206,7 +234,7 @@ void Committer::CommitOptimistic(OptimisticTransaction& transaction, Batch batch
     return Settle(std::move(batch), transaction.expected(), transaction.expires());
   }
   NoteCommit(transaction.expected().news.origin, began, sent);
-  NoteBranch(batch);
+  NoteRows(batch);
   left.last = std::make_unique<Unanswered>(std::move(batch), transaction.expected());
   MutexLock lock(mutex_);
   ++counters_.optimistic;
@@ -214,9 +242,7 @@ void Committer::CommitOptimistic(OptimisticTransaction& transaction, Batch batch
 
 void Committer::Missed(Batch& batch, const Question& assumed,
                        const std::optional<LockedState>& found) {
-  std::vector<PendingCommand> taken = batch.TakeBack();
-  std::ranges::move(batch.TakeBackHeld(), std::back_inserter(taken));
-  std::ranges::stable_sort(taken, {}, &PendingCommand::arrived);
+  std::vector<PendingCommand> taken = batch.TakeBackAll();
   const bool is_caught_up = found && follower_.Deliver(found->news) && found->news.complete;
   Commands again;
   Commands retries;
@@ -226,7 +252,10 @@ void Committer::Missed(Batch& batch, const Question& assumed,
                           std::ranges::count(found->answers, key->key, &KeptAnswer::key) > 0;
     // The second miss takes the lock, so that no other replica can starve the command.
     const bool may_guess = is_caught_up && GUARD("committer.misses", pending.stage == Stage::kNew);
-    Advance(pending, may_guess ? Stage::kMissed : Stage::kLocked);
+    pending.Advance(may_guess ? Stage::kMissed : Stage::kLocked);
+    if (batch.is_to_be_placed() && !may_guess && !is_retry) {
+      policy_.NoteConflicts(options_.clock->SinceBoot());
+    }
     (is_retry ? retries : again).push_back(std::move(pending));
   }
   {
@@ -237,6 +266,7 @@ void Committer::Missed(Batch& batch, const Question& assumed,
   queue_->PutBack(std::move(again));
   if (!retries.empty()) {
     Batch answered = NewBatch(assumed, absl::OkStatus());
+    answered.SetPlacing(Pin::kOther, nullptr);
     JudgeAll(retries, *follower_.ViewForWriters(), *found, answered);
     queue_->PutBack(std::move(retries));
   }
@@ -261,7 +291,8 @@ void Committer::FinishAll(Leftovers& left) {
   }
 }
 
-void Committer::NoteBranch(const Batch& batch) const {
+void Committer::NoteRows(const Batch& batch) {
+  policy_.NoteCommit(batch.rows().front().tx, batch.rows().back().tx, options_.clock->SinceBoot());
   if (options_.lineage != nullptr) {
     options_.lineage->NoteCommit(batch.rows());
   }
@@ -308,6 +339,9 @@ void Committer::RunTransaction(Deadline patience) {
   }
   const Duration sent = options_.clock->SinceBoot();
   CommitOutcome outcome;
+  if (const Dependencies* changes = batch.dependencies(); changes && changes->declarations != 0) {
+    (*transaction)->NoteChanges(*changes);
+  }
   if (!batch.empty()) {
     outcome.why = (*transaction)->Append(batch.rows(), batch.answers());
   }
@@ -344,7 +378,7 @@ void Committer::EndHeldAnswers(Batch& batch, const CommitOutcome& outcome) {
     if (pending.stage == Stage::kAlone) {
       pending.command->Finish({.kind = CommandOutcome::Kind::kFailed, .why = why});
     } else {
-      AdvanceAfterFailure(pending);
+      pending.AdvanceAfterFailure();
       again.push_back(std::move(pending));
     }
   }
@@ -383,13 +417,7 @@ absl::StatusOr<std::unique_ptr<Transaction>> Committer::BeginCaughtUp(Deadline p
       RETURN_IF_ERROR(ConfirmHistory(journal_, follower_, patience));
       continue;
     }
-    bool complete = false;
-    while (!complete) {
-      RETURN_IF_ERROR(follower_.FoldBacklog(journal_, patience).status());
-      ASSIGN_OR_RETURN(const News news, journal_.ReadAfter(follower_.cursors(), patience));
-      // Not believed: the lock will tell.
-      complete = !follower_.Deliver(news) || news.complete;
-    }
+    RETURN_IF_ERROR(CatchUpFully(journal_, follower_, patience));
   }
 }
 
@@ -402,24 +430,6 @@ void Committer::PutBackLate(Session& session) {
   });
   queue_->PutBack({std::make_move_iterator(late.begin()), std::make_move_iterator(late.end())});
   session.commands.erase(late.begin(), late.end());
-}
-
-// Under the lock, with the news folded, every followed stream must end where the store says.
-absl::Status Committer::CheckTails(const View& view, const LockedState& state) const {
-  for (const StreamView& stream : view.streams) {
-    const auto tail = std::ranges::find(state.tails, stream.stream, &StreamTail::stream);
-    if (tail == state.tails.end()) {
-      return absl::DataLossError(
-          absl::StrFormat("the store does not know stream %d", Raw(stream.stream)));
-    }
-    if (stream.health.ok() && !GUARD("committer.tails", tail->position == stream.position &&
-                                                            tail->digest == stream.digest)) {
-      return absl::DataLossError(absl::StrFormat("stream %d ends at %d in the store, at %d here",
-                                                 Raw(stream.stream), Raw(tail->position),
-                                                 Raw(stream.position)));
-    }
-  }
-  return absl::OkStatus();
 }
 
 void Committer::SetAuditDamage(absl::Status damage) {
@@ -447,6 +457,7 @@ Batch Committer::NewBatch(const Question& question, absl::Status audit_health) c
   Batch batch(journal_.catalogue(), question, options_.audit_stream, std::move(audit_health),
               options_.limits, options_.debts);
   batch.SetLineage(options_.lineage);
+  batch.SetPlacing(pin_, pin_ == Pin::kAlone ? nullptr : &options_.describe);
   return batch;
 }
 
@@ -484,10 +495,12 @@ void Committer::JudgeAll(Commands& commands, const View& view, const LockedState
         later.push_back(std::move(pending));
       }
       is_open = batch.empty() || (!alone && !batch.IsFull());
-      is_open = is_open && !end.HasPassed();
+      is_open =
+          is_open && !end.HasPassed() && batch.is_to_be_placed() == (batch.pin() == Pin::kNone);
     }
   }
-  const std::size_t shared = JudgeLaterRounds(later, view, state, end, batch);
+  const std::size_t shared =
+      batch.is_to_be_placed() ? 0 : JudgeLaterRounds(later, view, state, end, batch);
   for (; !later.empty(); later.pop_back()) {
     commands.push_front(std::move(later.back()));
   }
@@ -502,7 +515,7 @@ void Committer::JudgeAll(Commands& commands, const View& view, const LockedState
 }
 
 void Committer::Committed(Batch& batch, const LockedState& state) {
-  NoteBranch(batch);
+  NoteRows(batch);
   const News own = OwnNews(batch.rows(), state);
   follower_.Deliver(own);
   if (audit_ != nullptr) {
@@ -516,6 +529,7 @@ void Committer::Answer(Batch& batch) {
     MutexLock lock(mutex_);
     ++counters_.batches;
     counters_.records += batch.rows().size();
+    counters_.writes[static_cast<std::size_t>(batch.pin())] += batch.size();
   }
   batch.Finish(CommandOutcome::Kind::kCommitted, absl::OkStatus());
   batch.ReleaseAnswers();
@@ -537,7 +551,7 @@ void Committer::Failed(Batch& batch, const absl::Status& why) {
   if (is_key_kept || is_timeout) {
     Commands again;
     for (PendingCommand& pending : batch.TakeBack()) {
-      Advance(pending, is_key_kept ? Stage::kAllKeysRead : Stage::kLocked);
+      pending.Advance(is_key_kept ? Stage::kAllKeysRead : Stage::kLocked);
       again.push_back(std::move(pending));
     }
     return queue_->PutBack(std::move(again));
@@ -551,10 +565,10 @@ void Committer::Failed(Batch& batch, const absl::Status& why) {
   }
   Commands again;
   for (PendingCommand& pending : batch.TakeBack()) {
-    AdvanceAfterFailure(pending);
+    pending.AdvanceAfterFailure();
     pending.audit_refusal = is_entry_refused ? why : absl::OkStatus();
     if (is_entry_refused || !IsTheStoresFault(why)) {
-      Advance(pending, Stage::kAlone);
+      pending.Advance(Stage::kAlone);
     }
     again.push_back(std::move(pending));
   }
@@ -562,31 +576,21 @@ void Committer::Failed(Batch& batch, const absl::Status& why) {
 }
 
 void Committer::Settle(Batch batch, const LockedState& state, std::optional<Timestamp> expires) {
+  const auto has_committed = [&](Deadline deadline) {
+    return HasCommitted(journal_, {batch.rows(), batch.answers()}, expires, deadline);
+  };
+  if (const std::optional<bool> present = AwaitOutcome(batch, has_committed)) {
+    *present ? Committed(batch, state) : Failed(batch, absl::UnavailableError("the commit failed"));
+  }
+}
+
+std::optional<bool> Committer::AwaitOutcome(
+    Batch& batch, absl::FunctionRef<absl::StatusOr<bool>(Deadline)> has_committed) {
   {
     MutexLock lock(mutex_);
     ++counters_.unknown;
   }
-  const absl::Status unknown = absl::UnknownError("the store did not answer the commit in time");
-  Log(Severity::kWarning, "commit outcome unknown, resolving", {{"rows", batch.rows().size()}});
-  while (true) {
-    batch.FinishLate(unknown);
-    if (batch.empty()) {
-      return;
-    }
-    const Deadline deadline = batch.EarliestDeadline();
-    const absl::StatusOr<bool> present =
-        HasCommitted(journal_, {batch.rows(), batch.answers()}, expires, deadline);
-    if (present.ok()) {
-      Log(Severity::kInfo, "commit outcome resolved", {{"committed", *present}});
-      return *present ? Committed(batch, state)
-                      : Failed(batch, absl::UnavailableError("the commit failed"));
-    }
-    if (absl::IsOutOfRange(present.status()) ||
-        queue_->WaitForStop(Deadline::After(kSettleInterval).EarlierOf(deadline))) {
-      break;
-    }
-  }
-  batch.Finish(CommandOutcome::Kind::kUnknown, unknown);
+  return AskUntilResolved(batch, *queue_, has_committed);
 }
 
 }  // namespace engine::inline libhalo

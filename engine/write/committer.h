@@ -36,15 +36,20 @@
 // Its refusals wait for the same check. The committer then also folds and answers each batch while
 // the store writes the next. A miss brings the news, and the batch is judged again; after a second
 // miss or any failure it takes the lock.
+//
+// While other processes write too, a batch is placed instead if its commands allow that
+// (engine/write/placing.h). It then misses only if something that it has read has changed.
 
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <deque>
 #include <memory>
 #include <optional>
 #include <vector>
 
+#include <absl/functional/function_ref.h>
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
 
@@ -86,6 +91,8 @@ struct CommitterOptions {
   // Whether the thread stays awake for a moment after a commit. A writer in the same process often
   // comes back sooner than a sleeping processor wakes up.
   bool lingers = false;
+  // Without this, no batch is placed.
+  Describe describe = {};
 };
 
 // Thread-safe. Submit never blocks.
@@ -123,6 +130,8 @@ class Committer {
     std::uint64_t missed = 0;    // Transactions that wrote nothing, because they assumed too much.
     std::uint64_t too_late = 0;  // Commands that failed because they could not outlive a commit.
     std::uint64_t timed_batches = 0;  // Batches that left commands waiting when their time ended.
+    // The commands that have committed, by the Pin of their batch.
+    std::array<std::uint64_t, kPinNames.size()> writes = {};
   };
   Counters counters() const;
 
@@ -148,6 +157,9 @@ class Committer {
   };
 
   void CommitUntilStopped();
+  // Returns false, and sets `pin_`, if the next batch must be pinned.
+  bool RunPlaced(Leftovers& left);
+  void CommitPlaced(PlacedTransaction& transaction, Batch batch, const View& view, Duration began);
   // Commits the next batch or answers the last one. False if it can do neither.
   bool RunOptimistic(Leftovers& left);
   void CommitOptimistic(OptimisticTransaction& transaction, Batch batch, Duration began,
@@ -159,12 +171,11 @@ class Committer {
   // False if there is no such batch.
   bool AnswerLast(Leftovers& left);
   void FinishAll(Leftovers& left);
-  void NoteBranch(const Batch& batch) const;
+  void NoteRows(const Batch& batch);
   void NoteCommit(const Origin& origin, Duration began, Duration sent) const;
   void RunTransaction(Deadline patience);
   absl::StatusOr<std::unique_ptr<Transaction>> BeginCaughtUp(Deadline patience, Session& session);
   void PutBackLate(Session& session);
-  absl::Status CheckTails(const View& view, const LockedState& state) const;
   absl::Status AuditHealth(const LockedState& state) const;
   Batch NewBatch(const Question& question, absl::Status audit_health) const;
   void EndHeldAnswers(Batch& batch, const CommitOutcome& outcome);
@@ -172,6 +183,8 @@ class Committer {
   void JudgeAll(Commands& commands, const View& view, const LockedState& state, Batch& batch);
   // `expires` is that of an optimistic transaction.
   void Settle(Batch batch, const LockedState& state, std::optional<Timestamp> expires = {});
+  std::optional<bool> AwaitOutcome(Batch& batch,
+                                   absl::FunctionRef<absl::StatusOr<bool>(Deadline)> has_committed);
   void Committed(Batch& batch, const LockedState& state);
   void Answer(Batch& batch);
   void Failed(Batch& batch, const absl::Status& why);
@@ -182,6 +195,8 @@ class Committer {
   const CommitterOptions options_;
   const std::unique_ptr<CommandQueue> queue_;
   const std::unique_ptr<CommitEstimate> estimate_;
+  PlacingPolicy policy_;
+  Pin pin_ = Pin::kAlone;  // Of the next batch.
   mutable Mutex mutex_;
   absl::Status audit_damage_ ABSL_GUARDED_BY(mutex_);
   Counters counters_ ABSL_GUARDED_BY(mutex_);

@@ -12,6 +12,8 @@
 #include <string_view>
 #include <vector>
 
+#include "engine/write/pin.h"
+
 namespace engine::inline libhalo {
 
 class ChangedFacts;
@@ -22,6 +24,10 @@ class Footprint {
   void Read(std::string fact) { reads_.push_back(std::move(fact)); }
   void ReadPrefix(std::string prefix) { prefixes_.push_back(std::move(prefix)); }
   void Write(std::string fact) { writes_.push_back(std::move(fact)); }
+  // Notes that the decision rests on the exact position or time of its records.
+  void NeedPlace(Pin why) { pin_ = why; }
+  // Notes that the command may change facts which it cannot name.
+  void NoteUnknownWrites() { has_all_writes_ = false; }
 
   // If this is true, the decision will be discarded, so Decide may return at once.
   bool HasConflict() const;
@@ -31,11 +37,15 @@ class Footprint {
   const std::vector<std::string>& reads() const { return reads_; }
   const std::vector<std::string>& prefixes() const { return prefixes_; }
   const std::vector<std::string>& writes() const { return writes_; }
+  Pin pin() const { return pin_; }
+  bool has_all_writes() const { return has_all_writes_; }
 
  private:
   std::vector<std::string> reads_;
   std::vector<std::string> prefixes_;
   std::vector<std::string> writes_;
+  Pin pin_ = Pin::kNone;
+  bool has_all_writes_ = true;
   const ChangedFacts* changed_ = nullptr;
 };
 

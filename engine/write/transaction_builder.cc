@@ -29,8 +29,7 @@ absl::StatusOr<std::optional<TransactionBuilder::RowRange>> TransactionBuilder::
     Command& command, Proposal proposal, const absl::Status& audit_health, const View& view,
     const LockedState& state) {
   const bool is_first = rows_.empty();
-  const bool begins_branch =
-      is_first && lineage_ != nullptr && lineage_->IsDue(proposal, view, state);
+  const bool begins_branch = BeginsBranch(proposal, view, state);
   if (begins_branch ? lineage_->IsBehind(view, state) : !is_first && proposal.handling.detaches) {
     return std::nullopt;
   }
@@ -63,6 +62,11 @@ absl::StatusOr<std::optional<TransactionBuilder::RowRange>> TransactionBuilder::
   }
   // It will never fit, so its sender must not think that waiting helps.
   return absl::InvalidArgumentError(std::string(status.message()));
+}
+
+bool TransactionBuilder::BeginsBranch(const Proposal& proposal, const View& view,
+                                      const LockedState& state) const {
+  return rows_.empty() && lineage_ != nullptr && lineage_->IsDue(proposal, view, state);
 }
 
 Timestamp TransactionBuilder::ClockTime(const LockedState& state) const {

@@ -75,6 +75,9 @@ class TransactionBuilder {
                                               const absl::Status& audit_health, const View& view,
                                               const LockedState& state);
 
+  // Returns whether Add would put a lineage record before the rows of `proposal`.
+  bool BeginsBranch(const Proposal& proposal, const View& view, const LockedState& state) const;
+
   // Makes ClockTime one microsecond later for the writes that follow.
   void AdvanceClock() { ++clock_offset_micros_; }
 

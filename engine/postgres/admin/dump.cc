@@ -59,9 +59,16 @@ SideRow SideRowAt(const Result& page, int row, const SideTable& table) {
   return cells;
 }
 
-absl::Status DumpSideTable(LongTransaction& transaction, const SideTable& table, LoadSink& sink) {
-  const std::string declare = absl::StrFormat(
-      "declare %1$s no scroll cursor for select %2$s from %1$s", table.name, table.ColumnList());
+absl::Status DumpSideTable(LongTransaction& transaction, const Statements& statements,
+                           const SideTable& table, LoadSink& sink) {
+  // A response belongs to its rows, which are left out while they wait for their mark.
+  const std::string filter =
+      std::string_view(table.name) == "halo_idempotency"
+          ? " where (select halo_mark()) is null or tx <= (" + statements.last_tx.sql + ")"
+          : "";
+  const std::string declare =
+      absl::StrFormat("declare %1$s no scroll cursor for select %2$s from %1$s%3$s", table.name,
+                      table.ColumnList(), filter);
   RETURN_IF_ERROR(transaction.Run({"", declare}).status());
   while (true) {
     ASSIGN_OR_RETURN(const Result page,
@@ -110,7 +117,7 @@ absl::StatusOr<DumpRemarks> DumpDatabase(const Catalogue& known, const Options& 
   RETURN_IF_ERROR(CheckStreamsAreKnown(transaction, known));
   RETURN_IF_ERROR(transaction.ReadJournal(statements, known, sink));
   for (const SideTable& table : SideTables()) {
-    RETURN_IF_ERROR(DumpSideTable(transaction, table, sink));
+    RETURN_IF_ERROR(DumpSideTable(transaction, statements, table, sink));
   }
   return ReadRemarks(transaction, statements, skipped_table);
 }

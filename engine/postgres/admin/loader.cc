@@ -52,6 +52,8 @@ class PostgresLoader final : public Loader {
     // The lock has limited the time of statements, and an import's may take long.
     RETURN_IF_ERROR(Run({"", "set local statement_timeout = 0"}).status());
     RETURN_IF_ERROR(CheckEmpty("halo_journal"));
+    // The mark of an earlier journal would hide the placed rows above it.
+    RETURN_IF_ERROR(Run({"", "delete from halo_durable"}).status());
     for (const SideTable& table : SideTables()) {
       RETURN_IF_ERROR(table.is_transient ? absl::OkStatus() : CheckEmpty(table.name));
     }

@@ -42,10 +42,12 @@ SqlOperation OperationOf(std::string_view sql) {
 }  // namespace
 
 SqlKind KindOfSql(std::string_view sql) {
-  if (Contains(sql, ".halo_append(") || Contains(sql, ".halo_insert(")) {
+  if (Contains(sql, ".halo_append(") || Contains(sql, ".halo_insert(") ||
+      Contains(sql, ".halo_place(")) {
     return {SqlOperation::kCreate, TableOf("halo_journal")};
   }
-  if (Contains(sql, ".halo_catch_up(") || Contains(sql, ".halo_tails(")) {
+  if (Contains(sql, ".halo_catch_up(") || Contains(sql, ".halo_tails(") ||
+      Contains(sql, ".halo_readable(")) {
     return {SqlOperation::kQuery, TableOf("halo_journal")};
   }
   const bool is_lock = Contains(sql, "pg_advisory_xact_lock");

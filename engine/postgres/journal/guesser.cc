@@ -99,11 +99,20 @@ std::optional<StreamCursor> Guesser::ChainBeside(const Cursors& after) const {
 }
 
 std::optional<Guess> Guesser::Current() const {
+  {
+    MutexLock lock(mutex_);
+    if (GUARD_AGAINST("postgres.contention", SystemClock().SinceBoot() < contended_until_)) {
+      return std::nullopt;
+    }
+  }
+  return Latest();
+}
+
+std::optional<Guess> Guesser::Latest() const {
   const Duration now = SystemClock().SinceBoot();
   MutexLock lock(mutex_);
   if (!ends_ || ends_->origin != clock_origin_ ||
-      now - sampled_at_ >= kSampleAgeInLifetimes * lifetime_ ||
-      GUARD_AGAINST("postgres.contention", now < contended_until_)) {
+      now - sampled_at_ >= kSampleAgeInLifetimes * lifetime_) {
     return std::nullopt;
   }
   // The estimate is as wide as a round trip is long.

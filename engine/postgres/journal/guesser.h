@@ -42,7 +42,9 @@ class Guesser {
   Tx last_tx() const;
   // Returns the known end of a chained stream that `after` leaves out, if there is one.
   std::optional<StreamCursor> ChainBeside(const Cursors& after) const;
-  // Empty while other writers keep coming first, and when the clock was last read too long ago.
+  // Empty when the clock was last read too long ago.
+  std::optional<Guess> Latest() const;
+  // The same, but also empty while other writers keep coming first.
   std::optional<Guess> Current() const;
 
  private:

@@ -8,10 +8,12 @@
 #include "engine/postgres/journal/backlog.h"
 #include "engine/postgres/journal/compaction.h"
 #include "engine/postgres/journal/optimistic.h"
+#include "engine/postgres/journal/placed.h"
 #include "engine/postgres/journal/scan.h"
 #include "engine/postgres/journal/transaction.h"
 #include "engine/postgres/pool/incarnation.h"
 #include "engine/postgres/sql/ask.h"
+#include "engine/postgres/sql/placed_rows.h"
 #include "engine/postgres/sql/rows.h"
 #include "engine/postgres/sql/write.h"
 
@@ -40,6 +42,25 @@ absl::StatusOr<std::unique_ptr<Transaction>> PostgresJournal::Open(const Questio
 
 std::unique_ptr<OptimisticTransaction> PostgresJournal::BeginOptimistic() {
   return BeginOptimisticOn(pool_, writes_);
+}
+
+std::unique_ptr<PlacedTransaction> PostgresJournal::BeginPlaced() {
+  return BeginPlacedOn(pool_, writes_);
+}
+
+absl::StatusOr<int> PostgresJournal::SweepPlacements(int limit, Deadline deadline) {
+  const Deadline bounded = Bounded(deadline);
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kWrite, bounded));
+  ASSIGN_OR_RETURN(const std::vector<Result> removed,
+                   WriteOn(*lease, statements_, {SweepMarks(limit), SweepCalls(limit)},
+                           writes_.request_timeout, bounded));
+  return static_cast<int>(std::max(removed[0].Int64(0, 0), removed[1].Int64(0, 0)));
+}
+
+absl::Status PostgresJournal::ClearFacts(Deadline deadline) {
+  const Deadline bounded = Bounded(deadline);
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kWrite, bounded));
+  return WriteOn(*lease, statements_, {ForgetFacts()}, writes_.request_timeout, bounded).status();
 }
 
 absl::StatusOr<News> PostgresJournal::ReadAfter(const Cursors& after, Deadline deadline) {

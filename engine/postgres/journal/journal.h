@@ -29,6 +29,8 @@ class PostgresJournal final : public Journal {
         writes_{catalogue_, statements, lives, guesser_, last_commit_, notifier, request_timeout} {}
 
   Guesser& guesser() { return guesser_; }
+  // Removes the hashes of keys that placed writes have stored. Blocks.
+  absl::Status ClearFacts(Deadline deadline);
 
   const Catalogue& catalogue() const override { return catalogue_; }
   absl::StatusOr<std::unique_ptr<Transaction>> Begin(Deadline deadline) override;
@@ -37,6 +39,8 @@ class PostgresJournal final : public Journal {
   absl::StatusOr<std::unique_ptr<Transaction>> BeginAsking(const Question& question,
                                                            Deadline deadline) override;
   std::unique_ptr<OptimisticTransaction> BeginOptimistic() override;
+  std::unique_ptr<PlacedTransaction> BeginPlaced() override;
+  absl::StatusOr<int> SweepPlacements(int limit, Deadline deadline) override;
   absl::StatusOr<News> ReadAfter(const Cursors& after, Deadline deadline) override;
   // Null behind a pooler, too: there a question is a transaction.
   std::unique_ptr<PendingNews> AskAfter(const Cursors& after) override;

@@ -9,6 +9,7 @@
 #include "engine/postgres/journal/barrier.h"
 #include "engine/postgres/pool/incarnation.h"
 #include "engine/postgres/sql/beat_rows.h"
+#include "engine/postgres/sql/placed_rows.h"
 #include "engine/postgres/sql/rows.h"
 #include "engine/postgres/sql/schema.h"
 #include "engine/postgres/sql/write.h"
@@ -83,7 +84,8 @@ absl::StatusOr<Pulse> PostgresPresence::Exchange(const Replica& self, Deadline d
   const Duration sent = SystemClock().SinceBoot();
   ASSIGN_OR_RETURN(
       const Written written,
-      Write(lease, {{statements_.applied, {}}, SweepBeats(), WriteBeat(self), ReadBeats()},
+      Write(lease,
+            {{statements_.applied, {}}, SweepBeats(), WriteBeat(self), ReadBeats(), MarkLastRows()},
             deadline));
   const Duration replied = SystemClock().SinceBoot();
   const Result& applied = written.results[kApplied];

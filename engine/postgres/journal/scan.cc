@@ -31,7 +31,7 @@ std::string CopySql(const Statements& statements, const CopyRange& range) {
   return absl::StrFormat(
       "copy (select position, tx, key, previous, flags, at, checksum, digest, record from %s"
       " where stream_id = %d and position > %d%s order by position) to stdout (format binary)",
-      statements.journal, Raw(range.after.stream), Raw(range.after.position), until);
+      statements.readable, Raw(range.after.stream), Raw(range.after.position), until);
 }
 
 // The nested loop keeps the order of the ranges, and the reader checks that.
@@ -49,7 +49,7 @@ std::string CopyRangesSql(const Statements& statements, StreamId stream,
       " lateral (select position, tx, key, previous, flags, at, checksum, digest, record from %s"
       "  where stream_id = %d and position between r.low and r.high order by position offset 0) j)"
       " to stdout (format binary)",
-      firsts.substr(1), lasts.substr(1), statements.journal, Raw(stream));
+      firsts.substr(1), lasts.substr(1), statements.readable, Raw(stream));
 }
 
 // Gathers rows into slices.

@@ -16,6 +16,7 @@
 #include "engine/postgres/journal/catch_ups.h"
 #include "engine/postgres/journal/leases.h"
 #include "engine/postgres/pool/incarnation.h"
+#include "engine/postgres/sql/placed_rows.h"
 #include "engine/postgres/sql/write.h"
 
 namespace engine::postgres::inline libhalo {
@@ -86,23 +87,34 @@ void WriteContext::NoteCommit(const Origin& origin, Tx last_tx, std::span<const 
   guesser.SawRows(origin, rows);
 }
 
-absl::StatusOr<std::unique_ptr<Transaction>> PostgresTransaction::Begin(const WriteContext& context,
-                                                                        Pool::Lease lease,
-                                                                        const Question* question,
-                                                                        Deadline deadline) {
+absl::StatusOr<std::unique_ptr<PostgresTransaction>> PostgresTransaction::Begin(
+    const WriteContext& context, Pool::Lease lease, const Question* question, Deadline deadline) {
   std::unique_ptr<PostgresTransaction> transaction(
       new PostgresTransaction(context, std::move(lease), deadline));
   RETURN_IF_ERROR(transaction->TakeLock(question));
   return transaction;
 }
 
+// A standby that is slower than the patience would let placed writes starve this one, so it grows.
 absl::Status PostgresTransaction::TakeLock(const Question* question) {
+  for (std::int32_t patience_ms = 50;; patience_ms = std::min(2 * patience_ms, 2000)) {
+    ASSIGN_OR_RETURN(const bool is_locked, TryLock(question, patience_ms));
+    if (is_locked) {
+      return absl::OkStatus();
+    }
+  }
+}
+
+absl::StatusOr<bool> PostgresTransaction::TryLock(const Question* question,
+                                                  std::int32_t patience_ms) {
   RETURN_IF_ERROR(lease_->Prepare({&statements_.insert, &statements_.keep,
                                    &statements_.set_deadline, &statements_.clear_deadline},
                                   deadline_));
   const Limits limits = LimitsFor(deadline_);
   open_ = true;
-  std::vector<Step> steps = {{statements_.begin, {}}, statements_.Settings(*lease_, limits)};
+  std::vector<Step> steps = {{statements_.begin, {}},
+                             statements_.Settings(*lease_, limits),
+                             {statements_.await_mark, Params().Int32(patience_ms)}};
   Params lock;
   lock.Int64(limits.statement_ms);
   if (question == nullptr) {
@@ -127,21 +139,34 @@ absl::Status PostgresTransaction::TakeLock(const Question* question) {
   }
   RETURN_IF_ERROR(CheckStillSynchronous(*lease_, outcome.results[1]));
   standby_names_ = outcome.results[1].Bytes(0, kSettingsStandbyNames);
-  const Result& locked = outcome.results[2];
+  if (!GUARD("placed.lock-awaits-mark", outcome.results[2].Bool(0, 0))) {
+    open_ = false;
+    const RunOutcome marked = lease_->Run({{statements_.commit, {}}}, deadline_);
+    RETURN_IF_ERROR(lease_->CloseOnError(marked.status));
+    RETURN_IF_ERROR(CheckCommit(*lease_, marked.results[0]));
+    return false;
+  }
+  const Result& locked = outcome.results[3];
   const int last = locked.rows() - 1;
   if (question == nullptr) {
     locked_oid_ = static_cast<std::uint32_t>(locked.Int64(last, 0));
-    return absl::OkStatus();
+    return true;
   }
   locked_oid_ = static_cast<std::uint32_t>(locked.Int32(last, kLockedJournalOid));
   ASSIGN_OR_RETURN(early_state_,
-                   TakeAnswer(*question, /*with_lock=*/true, outcome.results, 2, sent));
+                   TakeAnswer(*question, /*with_lock=*/true, outcome.results, 3, sent));
   early_question_ = *question;
   std::ranges::sort(early_question_.answers);
   // The server read the clock this long after it had received the request.
   const std::chrono::microseconds waited(ends_.clock.micros - locked.Time(last, kLockBegan).micros);
   clock_.sent = std::clamp<Duration>(sent + waited - waited / 1000, sent, clock_.replied);
-  return absl::OkStatus();
+  return true;
+}
+
+absl::StatusOr<Result> PostgresTransaction::Query(Step step) {
+  RunOutcome outcome = lease_->Run({std::move(step)}, deadline_);
+  RETURN_IF_ERROR(outcome.status);
+  return std::move(outcome.results[0]);
 }
 
 absl::Status PostgresTransaction::TakeEnds(const Result& tails, Duration sent) {
@@ -291,6 +316,9 @@ std::optional<Timestamp> PostgresTransaction::OnServer(Deadline deadline) const 
 }
 
 void PostgresTransaction::AddInserts(std::vector<Step>& steps) const {
+  if (changes_ != nullptr) {
+    steps.push_back(NoteCall(rows_, *changes_));
+  }
   Params rows = InsertParams(rows_);
   if (HasOnlyRoutinesPlanned()) {
     steps.push_back({statements_.insert_by_routine, std::move(rows.Append(KeepParams(answers_)))});

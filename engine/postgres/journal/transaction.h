@@ -1,6 +1,6 @@
 // PostgresTransaction: a transaction of the journal that holds the lock while its writer decides.
 //
-//   1. BEGIN, settings, the lock
+//   1. BEGIN, settings, the lock, the wait until all placed rows are marked
 //   2. tails, the time, news, answers, fences; part of 1 if the question is known by then
 //   3. all rows in one INSERT, the answers in another, a COMMIT that checks the deadline
 //
@@ -47,24 +47,30 @@ class PostgresTransaction final : public Transaction {
   // Opens a transaction on `lease` and waits for the lock. Fails with kDeadlineExceeded when it
   // is held too long, and as a connection fails; the lease is given back then. With `question`, it
   // reads the answer too.
-  static absl::StatusOr<std::unique_ptr<Transaction>> Begin(const WriteContext& context,
-                                                            Pool::Lease lease,
-                                                            const Question* question,
-                                                            Deadline deadline);
+  static absl::StatusOr<std::unique_ptr<PostgresTransaction>> Begin(const WriteContext& context,
+                                                                    Pool::Lease lease,
+                                                                    const Question* question,
+                                                                    Deadline deadline);
   ~PostgresTransaction() override;
 
   absl::StatusOr<LockedState> Read(const Question& question) override;
   absl::Status Append(std::vector<Record> rows, std::vector<KeptAnswer> answers) override;
+  void NoteChanges(const Dependencies& dependencies) override { changes_ = &dependencies; }
   CommitOutcome Commit(Deadline deadline) override {
     return CommitWhile(deadline, [] {});
   }
   CommitOutcome CommitWhile(Deadline deadline, const std::function<void()>& meanwhile) override;
+
+  // Runs a statement that only reads, under the lock.
+  absl::StatusOr<Result> Query(Step step);
 
  private:
   PostgresTransaction(const WriteContext& context, Pool::Lease lease, Deadline deadline)
       : context_(context), lease_(std::move(lease)), deadline_(deadline) {}
 
   absl::Status TakeLock(const Question* question = nullptr);
+  // Returns false if it has had to mark the last rows itself, which has ended the transaction.
+  absl::StatusOr<bool> TryLock(const Question* question, std::int32_t patience_ms);
   absl::Status TakeEnds(const Result& tails, Duration sent);
   bool HasEarlyStateFor(const Question& question) const;
   absl::StatusOr<LockedState> Ask(const Question& question);
@@ -101,6 +107,7 @@ class PostgresTransaction final : public Transaction {
   const Tx guessed_tx_ = context_.guesser.last_tx();
   std::vector<Record> rows_;
   std::vector<KeptAnswer> answers_;
+  const Dependencies* changes_ = nullptr;
 };
 
 }  // namespace engine::postgres::inline libhalo

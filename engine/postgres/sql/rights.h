@@ -15,6 +15,8 @@ inline constexpr std::pair<const char*, const char*> kRights[] = {
     {"select, insert, update, delete", "halo_kv"},
     {"select, insert, update", "halo_leases"},
     {"select, insert, delete", "halo_idempotency"},
+    {"select, insert, update, delete", "halo_durable"},
+    {"select, insert, update, delete", "halo_calls"},
     {"select, insert", "halo_epoch"},
     {"select, insert, update, delete", "halo_heartbeat"},  // 0.6.0 needs it during a roll.
     {"select, insert, update, delete", "halo_beats"},      // Locking a row needs `update`.
@@ -27,7 +29,9 @@ inline constexpr std::pair<const char*, const char*> kRights[] = {
 };
 
 // It executes these.
-inline constexpr const char* kRoutines[] = {"halo_append",  "halo_catch_up", "halo_insert",
-                                            "halo_is_page", "halo_lock",     "halo_tails"};
+inline constexpr const char* kRoutines[] = {"halo_append", "halo_await_mark", "halo_catch_up",
+                                            "halo_insert", "halo_is_page",    "halo_last_placed",
+                                            "halo_lock",   "halo_mark",       "halo_mark_last",
+                                            "halo_place",  "halo_readable",   "halo_tails"};
 
 }  // namespace engine::postgres::inline libhalo

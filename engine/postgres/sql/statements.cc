@@ -84,7 +84,7 @@ constexpr std::string_view kNewsSql =
     "    w.record from"
     "   (select j.*, pg_catalog.sum(pg_catalog.octet_length(j.record) + 128)"
     "     over (order by j.position rows between unbounded preceding and 1 preceding) as bytes"
-    "    from (select * from @JOURNAL@ j where j.stream_id = c.stream_id"
+    "    from (select * from @READABLE@ j where j.stream_id = c.stream_id"
     "     and j.position > c.position and not f.gone"
     "     order by j.position limit $3::int8) j) w"
     "   where w.bytes is null or w.bytes <= $4::int8"
@@ -101,7 +101,7 @@ constexpr std::string_view kSmallRowsSql =
     " union all (select null, null, null, j.stream_id, j.position, j.tx, j.key, j.previous,"
     " j.flags, j.at, j.checksum, j.digest,"
     " case when pg_catalog.octet_length(j.record) <= $4::int8 / $3::int8 - 128 then j.record end"
-    " from @JOURNAL@ j where j.stream_id = ($1::int4[])[1] and j.position > ($2::int8[])[1]"
+    " from @READABLE@ j where j.stream_id = ($1::int4[])[1] and j.position > ($2::int8[])[1]"
     " order by j.position limit $3::int8)";
 
 // This has the columns of halo_catch_up, whose comments explain it. Prepared, it is
@@ -120,7 +120,7 @@ constexpr std::string_view kCatchUpSql =
     "  then j.record end, null, null"
     " from (select unnest($1::int4[]), unnest($2::int8[]) where @SNAPSHOT@ <> $4::bytea)"
     "  c(id, after),"
-    " lateral (select * from @JOURNAL@ j where j.stream_id = c.id and j.position > c.after"
+    " lateral (select * from @READABLE@ j where j.stream_id = c.id and j.position > c.after"
     "  order by j.position desc limit case when c.id = $3::int4 then 1 else 1000 end) j";
 constexpr std::string_view kSnapshotSql =
     "pg_catalog.pg_snapshot_send(pg_catalog.pg_current_snapshot())";
@@ -128,11 +128,11 @@ constexpr std::string_view kSnapshotSql =
 // The inner limit keeps each step a look-up in the primary key.
 constexpr std::string_view kKeyHistorySql =
     "with recursive chain as ("
-    " select j.*, 1 as depth, pg_catalog.octet_length(j.record) + 128 as bytes from @JOURNAL@ j"
+    " select j.*, 1 as depth, pg_catalog.octet_length(j.record) + 128 as bytes from @READABLE@ j"
     "  where j.stream_id = ($1::int4[])[1] and j.position = ($2::int8[])[1]"
     " union all"
     " select j.*, c.depth + 1, c.bytes + pg_catalog.octet_length(j.record) + 128 from chain c,"
-    "  lateral (select * from @JOURNAL@ j"
+    "  lateral (select * from @READABLE@ j"
     "   where j.stream_id = c.stream_id and j.position = c.previous limit 1) j"
     "  where c.depth < $3::int8 and c.bytes <= $4::int8)"
     " select o.*, c.stream_id, c.position, c.tx, c.key, c.previous, c.flags, c.at, c.checksum,"
@@ -148,7 +148,7 @@ constexpr std::string_view kTailsSql =
     " pg_catalog.clock_timestamp(), pg_catalog.pg_postmaster_start_time(),"
     " pg_catalog.to_regclass('@JOURNAL@')::pg_catalog.oid, pg_catalog.pg_is_in_recovery()"
     " from @SCHEMA@.halo_streams s left join lateral"
-    " (select j.position, j.tx, j.at, j.digest, j.record from @JOURNAL@ j"
+    " (select j.position, j.tx, j.at, j.digest, j.record from @READABLE@ j"
     "  where j.stream_id = s.stream_id order by j.position desc limit 1) t on true"
     " order by s.stream_id";
 
@@ -206,7 +206,7 @@ constexpr std::string_view kReplaceAnswersSql =
 // Two compactors take turns here; writers, which only read the row, do not wait.
 constexpr std::string_view kLockFloorSql =
     "select s.floor, s.floor_digest, s.floor_rows, s.floor_sum,"
-    " (select j.position from @JOURNAL@ j where j.stream_id = s.stream_id"
+    " (select j.position from @READABLE@ j where j.stream_id = s.stream_id"
     "  order by j.position desc limit 1)"
     " from @SCHEMA@.halo_streams s where s.stream_id = $1::int4 for no key update of s";
 
@@ -232,7 +232,7 @@ constexpr std::string_view kStandbyNamesSql =
 
 constexpr std::string_view kLastTxSql =
     "select coalesce(max(t.tx), 0) from @SCHEMA@.halo_streams s, lateral (select j.tx"
-    " from @JOURNAL@ j where j.stream_id = s.stream_id order by j.position desc limit 1) t";
+    " from @READABLE@ j where j.stream_id = s.stream_id order by j.position desc limit 1) t";
 
 // The life of the server that answers: this cluster, on this history of its log, since this start.
 // (The control file shows a new timeline only after the next checkpoint.)
@@ -373,6 +373,7 @@ std::string ForSchema(std::string_view sql, const std::string& quoted_schema) {
   const std::string journal = quoted_schema + ".halo_journal";
   std::string text = Replace(sql, "'@JOURNAL@'", "'" + Replace(journal, "'", "''") + "'");
   text = Replace(text, "@JOURNAL@", journal);
+  text = Replace(text, "@READABLE@", quoted_schema + ".halo_readable()");
   text = Replace(text, "@LIFE@", kLifeSql);
   text =
       Replace(text, "@SECONDS@", "pg_catalog.floor(extract(epoch from @NOW@) - 1704067200)::int8");
@@ -442,7 +443,7 @@ Statements::Statements(const std::string& schema_name)
     : schema(schema_name),
       quoted_schema(Quote(schema_name)),
       schema_path(Quote(schema_name) + ", pg_temp"),
-      journal(Quote(schema_name) + ".halo_journal") {
+      readable(Quote(schema_name) + ".halo_readable()") {
   const std::string& quoted = quoted_schema;
   const std::string_view isolation =
       GUARD("postgres.session-isolation", false) ? "0" : kSessionIsolationSql;
@@ -513,6 +514,8 @@ void Statements::SetRoutines(const std::string& quoted) {
   catch_up_with_settings = {"", "select * from " + call("halo_catch_up", 7)};
   // A call has a null for each output.
   append = {"halo_append", "call " + call("halo_append", 36, ",null,null,null,null,null,null")};
+  place = {"halo_place", "call " + call("halo_place", 30, ",null,null,null,null,null")};
+  await_mark = {"halo_await_mark", "select " + call("halo_await_mark", 1)};
   tails_by_routine = {"", "select * from " + call("halo_tails", 1)};
   lock_and_read = {"halo_lock_and_read", "select * from " + call("halo_lock", 3)};
   insert_by_routine = {"", "select 1 / " + call("halo_insert", 17) + "::int4"};

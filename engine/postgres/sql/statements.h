@@ -128,7 +128,7 @@ struct Statements {
   std::string schema;  // As given.
   std::string quoted_schema;
   std::string schema_path;  // For search_path: the quoted schema, temporary tables last.
-  std::string journal;      // The quoted, qualified name of halo_journal.
+  std::string readable;     // The journal without the rows that wait for their mark, for FROM.
 
   Statement
       session;  // $1 search_path, $2 lock_timeout, $3 statement_timeout: for a direct session.
@@ -153,6 +153,8 @@ struct Statements {
   Statement catch_up_by_routine;
   Statement catch_up_with_settings;
   Statement append;
+  Statement place;
+  Statement await_mark;
   Statement tails_by_routine;
   Statement lock_and_read;
   Statement insert_by_routine;
