@@ -12,6 +12,7 @@
 
 #include "engine/base/thread.h"
 #include "engine/examples/orders/shop.h"
+#include "tests/support/clocks.h"
 #include "tests/support/http_client.h"
 #include "tests/support/poll.h"
 #include "tests/support/postgres.h"
@@ -186,6 +187,68 @@ TEST_F(OrdersTest, PagesHaveEachOrderOfBothVersionsOnce) {
   }
   EXPECT_EQ(cents, 1000 + 44 * 3);
   EXPECT_THAT(service.Call("DELETE", "/customers/ada").body, HasSubstr("has open orders"));
+}
+
+TEST_F(OrdersTest, SalesAddUpTheCustomersOfEachOfTheLast31Days) {
+  const auto orders = [](const engine::Reader&) {
+    engine::Changes changes;
+    const auto add = [&](const std::string& customer, const std::string& day, int cents) {
+      fb::PlacedT placed;
+      placed.customer = customer;
+      placed.cents = cents;
+      placed.day = day;
+      changes.push_back(kOrders.Append(std::to_string(changes.size()),
+                                       EventOf<fb::OrderEventT>(std::move(placed))));
+    };
+    for (int day = 1; day <= 31; ++day) {
+      for (const char* customer : {"ada", "ada", "bob"}) {
+        add(customer, absl::StrFormat("2020-01-%02d", day), day);
+      }
+    }
+    // These two have no day, so they count under that of their record.
+    add("ada", "", 100);
+    const fb::PlacedV1T first_release = {{}, "bob", "jam", 2, 1000};
+    changes.push_back(kOrders.Append("first", EventOf<fb::OrderEventT>(first_release)));
+    return changes;
+  };
+  const support::WallClock clock(engine::ParseTimestamp("2020-02-05T23:59:00Z").value());
+  ASSERT_OK(engine::Store::Open(data, {kOrders}, {.clock = &clock}).value()->Write(orders));
+  service.Start(data);
+
+  std::string expected = R"({"2020-02-05":{"orders":2,"cents":1100})";
+  for (int day = 31; day > 1; --day) {
+    expected += absl::StrFormat(R"(,"2020-01-%02d":{"orders":3,"cents":%d})", day, 3 * day);
+  }
+  EXPECT_EQ(service.Call("GET", "/sales").body, expected + "}\n");
+}
+
+TEST_F(OrdersTest, RetryOnALaterDayGetsTheFirstOrder) {
+  {
+    const auto store = engine::Store::Open(data, kStreams).value();
+    ASSERT_OK(store->Execute([](auto&) { return Register("ada", {"Ada", "ada@example.com"}); }));
+    ASSERT_OK(store->Execute([](auto& state) { return Deliver(state, "tea", 5, 3); }));
+    const auto place = [](const engine::Reader& state) {
+      return Place(state, "first", "ada", {{"tea", 1}},
+                   engine::ParseTimestamp("2020-01-31T23:59:59Z").value());
+    };
+    const std::string request = R"(POST /customers/*/orders ada {"tea": 1})";
+    ASSERT_OK(store->Execute(place, {.retry_key = "monday", .request = request}));
+  }
+  service.Start(data);
+  EXPECT_EQ(service.Order("ada", "monday").body, "{\"id\":\"first\"}\n");
+  EXPECT_EQ(service.Call("GET", "/sales")["2020-01-31"].at("orders"), 1);
+  EXPECT_EQ(service.Call("GET", "/stock/tea")["count"], 4);
+}
+
+TEST_F(OrdersTest, NewOrderHasTodayInItsEvent) {
+  service.Start(data);
+  service.Deliver("tea", 1);
+  const std::string before = DayOf(engine::SystemClock().Now());
+  const std::string id = service.Order(service.Register("ada@example.com").id()).id();
+  const std::string after = DayOf(engine::SystemClock().Now());
+  service.process.reset();
+  const Order order = engine::Store::Open(data, kStreams).value()->Read(kOrders, id).value();
+  EXPECT_THAT(order.day, testing::AnyOf(before, after));
 }
 
 class OrdersOnPostgresTest : public testing::Test {

@@ -100,8 +100,10 @@ inline Reply PostOrder(const Call& call) {
     HALO_CO_ASSIGN_OR_RETURN(const std::string article, Id(member.key()));
     HALO_CO_ASSIGN_OR_RETURN(items[article], Number(call.body, article));
   }
+  // The time is no part of `call.once`, so a retry on the next day still gets the first result.
+  const engine::Timestamp now = engine::SystemClock().Now();
   const auto place = [&, id = NewId()](const engine::Reader& state) {
-    return Place(state, id, call.id, items);
+    return Place(state, id, call.id, items, now);
   };
   HALO_CO_ASSIGN_OR_RETURN(auto id, co_await engine::asio::Execute(call.store, place, call.once));
   co_return json::object{{"id", id}};
@@ -136,10 +138,21 @@ inline Reply PostShipment(const Call& call) {
 // Returns the last 31 days that had sales. It reads the present state as well as a past one.
 inline json::object SalesByDay(const engine::Reader& state) {
   json::object days;
-  state.Scan(kSalesByDay, {.limit = 31, .descending = true},
-             [&](std::string_view day, Sales sales) {
-               days[day] = {{"orders", sales.orders}, {"cents", sales.cents}};
-             });
+  engine::Range newest = {.limit = 1, .descending = true};
+  while (days.size() < 31) {
+    std::string day;
+    state.Scan(kSalesByDay, newest,
+               [&](std::string_view key, Sales) { day = key.substr(0, key.find('/')); });
+    if (day.empty()) {
+      break;
+    }
+    Sales sum;
+    state.ForEach(kSalesByDay, day + "/", [&](std::string_view, Sales sales) {
+      sum = {sum.orders + sales.orders, sum.cents + sales.cents};
+    });
+    days[day] = {{"orders", sum.orders}, {"cents", sum.cents}};
+    newest.after = day;  // It sorts before all keys of that day.
+  }
   return days;
 }
 

@@ -18,6 +18,7 @@ struct Order {
   std::string customer;
   Items items;
   std::int64_t cents = 0;
+  std::string day = {};  // It is empty if the event has none.
   bool is_shipped = false;
 };
 struct Stock {
@@ -43,7 +44,8 @@ inline std::optional<Order> PlacedOrder(const fb::OrderEvent& event) {
     for (const fb::Line* line : *placed->lines()) {
       items[line->article()->str()] = line->count();
     }
-    return Order{placed->customer()->str(), items, placed->cents()};
+    return Order{placed->customer()->str(), items, placed->cents(),
+                 flatbuffers::GetString(placed->day())};
   }
   return std::nullopt;
 }
@@ -69,9 +71,26 @@ inline absl::StatusOr<Stock> EvolveStock(Stock stock, const fb::StockEvent& even
   return absl::UnimplementedError("this release does not know the event");
 }
 
-inline absl::StatusOr<Customer> DecodeCustomer(const engine::Record& record) {
-  HALO_ASSIGN_OR_RETURN(const auto* customer, engine::DecodeFlat<fb::Customer>(record));
+inline absl::StatusOr<Customer> DecodeCustomer(std::string_view payload) {
+  HALO_ASSIGN_OR_RETURN(const auto* customer, engine::DecodeFlat<fb::Customer>(payload));
   return Customer{customer->name()->str(), customer->email()->str()};
+}
+
+inline std::string DayOf(engine::Timestamp time) {
+  return engine::FormatTimestamp(time).substr(0, 10);
+}
+
+// Returns DAY/CUSTOMER. If a day had only one row, all of its orders would conflict there.
+inline std::string SalesKey(const fb::OrderEvent& event, const engine::Record& record) {
+  const std::optional<Order> order = PlacedOrder(event);
+  if (!order) {
+    return "";
+  }
+  return (order->day.empty() ? DayOf(record.at) : order->day) + "/" + order->customer;
+}
+
+inline Sales AddSale(Sales sales, const fb::OrderEvent& event) {
+  return {sales.orders + 1, sales.cents + PlacedOrder(event)->cents};
 }
 
 inline const engine::FlatTable<Order, fb::OrderEvent> kOrders(1, "orders", EvolveOrder);
@@ -83,14 +102,10 @@ inline const engine::Index<Order> kByCustomer(kOrders, "by-customer", &Order::cu
 inline const engine::Index<Order> kOpenByCustomer(kOrders, "open", [](const Order& order) {
   return order.is_shipped ? "" : order.customer;
 });
-inline const engine::DerivedTable<Sales> kSalesByDay(
-    kOrders, "sales-by-day",
-    [](const fb::OrderEvent& event, const engine::Record& record) {
-      return PlacedOrder(event) ? engine::FormatTimestamp(record.at).substr(0, 10) : "";
-    },
-    [](Sales sales, const fb::OrderEvent& event) {
-      return Sales{sales.orders + 1, sales.cents + PlacedOrder(event)->cents};
-    });
+// Placeable promises that no key of a new event depends on the record's time. That holds because
+// Place gives each order its day. SalesKey reads the time only of old events, where it is final.
+inline const engine::DerivedTable<Sales> kSalesByDay(kOrders, "sales-by-day",
+                                                     engine::Placeable(SalesKey), AddSale);
 
 inline const std::vector<engine::Stream> kStreams = {
     kOrders, kStock, kCustomers, kByEmail, kByCustomer, kOpenByCustomer, kSalesByDay};
@@ -129,7 +144,8 @@ inline engine::Outcome<std::int64_t> Deliver(const engine::Reader& state,
 inline absl::StatusOr<engine::Outcome<std::string>> Place(const engine::Reader& state,
                                                           const std::string& id,
                                                           const std::string& customer,
-                                                          const Items& items) {
+                                                          const Items& items,
+                                                          engine::Timestamp now) {
   if (state.Find(kCustomers, customer) == nullptr) {
     return absl::NotFoundError("there is no such customer");
   }
@@ -139,6 +155,7 @@ inline absl::StatusOr<engine::Outcome<std::string>> Place(const engine::Reader& 
   engine::Changes changes;
   fb::PlacedT placed;
   placed.customer = customer;
+  placed.day = DayOf(now);
   for (const auto& [article, count] : items) {
     const Stock stock = state.Get(kStock, article);
     if (stock.count < count) {
