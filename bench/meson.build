@@ -101,13 +101,23 @@ benchmarks += fleet_bench
 benchmarks += executable('enforcement_bench', files('enforcement.cc'), cpp_args: plane_args,
   dependencies: [bench_dep, kill_client_dep], override_options: quick_to_compile)
 
-# Like an embedder's program, it has neither the server nor the server's allocator.
-benchmarks += executable('library_bench',
-  files('floors/postgres.cc', 'library/ledgers.cc', 'library/main.cc', 'peers/connection.cc',
-        'support/loop.cc', 'targets/table.cc'),
-  cpp_args: '-DHALO_PEERS="' + meson.current_build_dir() / 'library' + '"',
-  dependencies: [benchmark_dep, postgres_support_dep, store_dep],
+# Like an embedder's program, these have neither the server nor the server's allocator.
+halo_worker = executable('halo_worker', files('library/processes/halo_worker.cc'), orders_records,
+  cpp_args: '-isystem' + meson.project_source_root() / 'engine/examples/orders',
+  dependencies: [flatbuffers_dep, boost_dep, store_dep], override_options: quick_to_compile)
+message_db_worker = executable('message_db_worker',
+  files('library/processes/message_db_worker.cc', 'peers/connection.cc'),
+  dependencies: [base_dep, pq_dep], override_options: quick_to_compile)
+library_bench_args = ['-DHALO_PEERS="' + meson.current_build_dir() / 'library' + '"',
+                      '-DHALO_WORKER="' + halo_worker.full_path() + '"',
+                      '-DHALO_MESSAGE_DB_WORKER="' + message_db_worker.full_path() + '"']
+library_bench = executable('library_bench',
+  files('floors/postgres.cc', 'library/compare.cc', 'library/ledgers.cc', 'library/main.cc',
+        'library/processes/cases.cc', 'library/processes/service.cc', 'peers/connection.cc',
+        'support/delay_proxy.cc', 'support/loop.cc', 'support/route.cc', 'targets/table.cc'),
+  cpp_args: library_bench_args, dependencies: [benchmark_dep, postgres_support_dep, store_dep],
   override_options: quick_to_compile)
+benchmarks += [halo_worker, message_db_worker, library_bench]
 
 benchmarks += executable('read_models_bench', files('read_models.cc'), dependencies: [store_dep],
   override_options: quick_to_compile)

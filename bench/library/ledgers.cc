@@ -283,9 +283,7 @@ double StoreLedger::TimeWrite(engine::Duration length) {
   return 1e6 / rate;
 }
 
-MessageDbLedger::MessageDbLedger(InitialEvents initial)
-    : initial_(initial), url_(support::SharedCluster().Url("message_store", "message_store")) {
-  const support::PostgresCluster& cluster = support::SharedCluster();
+void InstallMessageDb(const support::PostgresCluster& cluster, InitialEvents initial) {
   // With an empty environment, no PGSERVICE or PGHOSTADDR leads the script to another server.
   OrDie(support::RunToSuccess(
       {.argv = {"env", "-i", "PATH=/usr/bin:/bin", "PGHOST=" + cluster.socket_directory(),
@@ -295,10 +293,16 @@ MessageDbLedger::MessageDbLedger(InitialEvents initial)
            std::string(HALO_PEERS) + "/node_modules/@eventide/message-db/database"},
       StepDeadline()));
   OrDie(support::Sql(
-      url_, absl::StrFormat("select count(write_message(gen_random_uuid()::varchar,"
-                            " 'account-' || n / %d, 'Booked', jsonb_build_object('amount', n)))"
-                            " from generate_series(0, %d) n",
-                            initial.per_account, initial.count() - 1)));
+      cluster.Url("message_store", "message_store"),
+      absl::StrFormat("select count(write_message(gen_random_uuid()::varchar,"
+                      " 'account-' || n / %d, 'Booked', jsonb_build_object('amount', n)))"
+                      " from generate_series(0, %d) n",
+                      initial.per_account, initial.count() - 1)));
+}
+
+MessageDbLedger::MessageDbLedger(InitialEvents initial)
+    : initial_(initial), url_(support::SharedCluster().Url("message_store", "message_store")) {
+  InstallMessageDb(support::SharedCluster(), initial);
 }
 
 double MessageDbLedger::CatchUp() const {

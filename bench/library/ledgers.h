@@ -8,6 +8,7 @@
 
 #include "engine/base/clock.h"
 #include "engine/store.h"
+#include "tests/support/postgres.h"
 
 namespace bench {
 
@@ -60,6 +61,9 @@ class StoreLedger {
   std::unique_ptr<engine::Store> store_;
   int runs_ = 0;
 };
+
+// Creates the database and the role `message_store`, with these events.
+void InstallMessageDb(const support::PostgresCluster& cluster, InitialEvents initial);
 
 // message-db is a set of SQL functions, so libpq calls them, with prepared statements.
 class MessageDbLedger {

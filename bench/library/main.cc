@@ -1,13 +1,16 @@
 // Measures Store beside Emmett and message-db, against its floors, and against itself under other
-// loads. docs/reference/performance.md gives the method.
+// loads. docs/reference/performance.md gives the method, and bench/README.md that for processes.
 
 #include <algorithm>
-#include <functional>
+#include <cmath>
 #include <iostream>
 
+#include <absl/strings/numbers.h>
 #include <absl/strings/str_format.h>
 
+#include "bench/library/compare.h"
 #include "bench/library/ledgers.h"
+#include "bench/library/processes/cases.h"
 #include "bench/support/figures.h"
 #include "bench/support/or_die.h"
 #include "bench/targets/table.h"
@@ -16,13 +19,22 @@
 namespace bench {
 namespace {
 
-constexpr char kLibraryUsage[] = R"(usage: ./dev bench library [--only PART] [--smoke]
+constexpr char kLibraryUsage[] = R"(usage: ./dev bench library [--only PART] [FLAG...]
 
-  --only peers     compare only with Emmett and message-db
-  --only loads     compare only one key, writes in flight and many subscribers with simpler loads
-  --only open      compare only Open with COPY
-  --only accounts  compare only a large table with a small one
-  --smoke          run one short round, which shows that the benchmark works and measures nothing
+  --only processes  compare only writers in several processes, 1 ms from Postgres, with message-db
+  --only peers      compare only one process with Emmett and message-db
+  --only loads      compare only one key, writes in flight and many subscribers with simpler loads
+  --only open       compare only Open with COPY
+  --only accounts   compare only a large table with a small one
+  --rounds N        take the medians of N rounds (5)
+  --seconds S       measure writes for S seconds in each round (1)
+  --smoke           run one short round, which shows that the benchmark works and measures nothing
+
+For the part processes:
+  --loads LIST      run only some of own,orders,shared,pinned,p99
+  --shapes LIST     run these processes x threads, such as 3x1,8x8; the default load is then own
+  --standby yes|no  run only with, or only without, a synchronous standby
+  --against WORKER  also compare with the worker of another build (bench/README.md)
 
 Without --smoke, it exits with 1 if a median misses its must.
 )";
@@ -36,39 +48,6 @@ struct Sizes {
 constexpr Sizes kSmokeSizes = {1, std::chrono::milliseconds(100), {50, 50}, 2000};
 constexpr int kFewAccounts = 1000;
 constexpr int kManyWriters = 64;
-
-struct Contender {
-  std::string name;
-  std::function<double()> measure;
-  // These replace the target's in this contender's row.
-  std::optional<double> must = {};
-  std::optional<double> aim = {};
-};
-
-// Measures all in every round, with a different one first. Adds a row for each but the first,
-// which is Halo.
-void Compare(const Sizes& sizes, const Target& target, const std::vector<Contender>& contenders,
-             std::vector<Row>& rows) {
-  std::cerr << "measuring: " << target.work << "\n";
-  std::vector<std::vector<double>> figures(contenders.size());
-  for (int round = 0; round < sizes.rounds; ++round) {
-    for (std::size_t turn = 0; turn < contenders.size(); ++turn) {
-      const std::size_t i = (round + turn) % contenders.size();
-      figures[i].push_back(contenders[i].measure());
-    }
-  }
-  for (std::size_t i = 1; i < contenders.size(); ++i) {
-    Target& own = rows.emplace_back(Row{target, {}}).target;
-    own.baseline = contenders[i].name;
-    if (contenders[i].must) {
-      own.must = contenders[i].must;
-      own.aim = contenders[i].aim;
-    }
-    for (int round = 0; round < sizes.rounds; ++round) {
-      rows.back().rounds.push_back({figures[0][round], figures[i][round]});
-    }
-  }
-}
 
 std::string CreateDatabase() {
   return OrDie(support::SharedCluster().CreateDatabase("ledger"));
@@ -92,14 +71,14 @@ void CompareWithPeers(const Sizes& sizes, std::vector<Row>& rows) {
   MessageDbLedger message_db(sizes.history);
   VacuumAndCheckpoint();
 
-  Compare(sizes, {"catch-up of " + WithCommas(sizes.history.count()) + " events", ""},
+  Compare(sizes.rounds, {"catch-up of " + WithCommas(sizes.history.count()) + " events", ""},
           {{"Halo", [&] { return halo.CatchUp(); }},
            {"Emmett", [&] { return emmett.CatchUp(); }},
            {"message-db", [&] { return message_db.CatchUp(); }, 1.1, 2}},
           rows);
 
   const AppendLoad lone = {.length = sizes.length};
-  Compare(sizes, {"appends of 1 writer", ""},
+  Compare(sizes.rounds, {"appends of 1 writer", ""},
           {{"Halo", [&] { return halo.Append(lone); }},
            {"Emmett", [&] { return emmett.Append(lone); }},
            {"message-db", [&] { return message_db.Append(lone, Categories::kOne); }, 0.75, 1.2}},
@@ -117,7 +96,8 @@ void CompareWithPeers(const Sizes& sizes, std::vector<Row>& rows) {
     contenders.push_back({"message-db, a category each" + pool,
                           [&, load] { return message_db.Append(load, Categories::kPerAccount); }});
   }
-  Compare(sizes, {absl::StrFormat("appends of %d writers", kManyWriters), "", Measure::kRate, 3},
+  Compare(sizes.rounds,
+          {absl::StrFormat("appends of %d writers", kManyWriters), "", Measure::kRate, 3},
           contenders, rows);
 }
 
@@ -130,14 +110,14 @@ void CompareLoads(const Sizes& sizes, std::vector<Row>& rows) {
   const auto one_key = [&] {
     return halo.Append({.writers = kManyWriters, .length = sizes.length, .shares_account = true});
   };
-  Compare(sizes, {"64 writers of one key", "", Measure::kRate, 0.6, 1},
+  Compare(sizes.rounds, {"64 writers of one key", "", Measure::kRate, 0.6, 1},
           {{"Halo", one_key}, {"those of 64 keys", threads}}, rows);
-  Compare(sizes, {"1,000 writes in flight from one thread", "", Measure::kRate, 1, 2},
+  Compare(sizes.rounds, {"1,000 writes in flight from one thread", "", Measure::kRate, 1, 2},
           {{"Halo", [&] { return halo.AppendAsync({.writers = 1000, .length = sizes.length}); }},
            {"64 threads", threads}},
           rows);
   const auto commits = static_cast<int>(sizes.length / std::chrono::milliseconds(20));
-  Compare(sizes,
+  Compare(sizes.rounds,
           {"statements for a commit with 100 subscribers at the end", "", Measure::kCount, 2, 1},
           {{"Halo", [&] { return halo.CountStatements(100, commits); }},
            {"with one", [&] { return halo.CountStatements(1, commits); }}},
@@ -150,7 +130,7 @@ void CompareOpenWithCopy(const Sizes& sizes, std::vector<Row>& rows) {
   VacuumAndCheckpoint();
   const std::string work = absl::StrFormat("opening %s events on %s keys",
                                            WithCommas(events.count()), WithCommas(events.accounts));
-  Compare(sizes, {work, "", Measure::kTime, 1.5, 1.1},
+  Compare(sizes.rounds, {work, "", Measure::kTime, 1.5, 1.1},
           {{"Halo", [&] { return halo.TimeOpen(); }},
            {"binary COPY of the same rows", [&] { return halo.TimeCopy(); }}},
           rows);
@@ -163,7 +143,7 @@ void CompareTableSizes(const Sizes& sizes, std::vector<Row>& rows) {
     VacuumAndCheckpoint();
     const std::string work =
         absl::StrFormat("a write at %s accounts, %s", WithCommas(sizes.many_accounts), backend);
-    Compare(sizes, {work, "", Measure::kTime, 2},
+    Compare(sizes.rounds, {work, "", Measure::kTime, 2},
             {{"Halo", [&] { return large.TimeWrite(sizes.length / 3); }},
              {"the same at " + WithCommas(kFewAccounts),
               [&] { return small.TimeWrite(sizes.length / 3); }}},
@@ -175,34 +155,87 @@ void CompareTableSizes(const Sizes& sizes, std::vector<Row>& rows) {
   compare("`:memory:`", ":memory:", ":memory:");
 }
 
-int Run(std::vector<std::string> flags) {
-  const bool is_smoke = std::erase(flags, "--smoke") > 0;
-  const std::string only = flags.size() == 2 && flags[0] == "--only" ? flags[1] : "";
-  using Part = std::pair<std::string, void (*)(const Sizes&, std::vector<Row>&)>;
-  const Part parts[] = {{"peers", CompareWithPeers},
-                        {"loads", CompareLoads},
-                        {"open", CompareOpenWithCopy},
-                        {"accounts", CompareTableSizes}};
-  if (!flags.empty() && std::ranges::count(parts, only, &Part::first) == 0) {
-    const bool wants_help = flags[0] == "--help";
-    (wants_help ? std::cout : std::cerr) << kLibraryUsage;
-    return wants_help ? 0 : 2;
+using Part = std::pair<std::string, void (*)(const Sizes&, std::vector<Row>&)>;
+const Part kPartsInOneProcess[] = {{"peers", CompareWithPeers},
+                                   {"loads", CompareLoads},
+                                   {"open", CompareOpenWithCopy},
+                                   {"accounts", CompareTableSizes}};
+
+struct Settings {
+  bool is_smoke = false;
+  Sizes sizes = {};
+  std::string only = {};
+  CaseChoice cases = {};
+
+  bool Runs(const std::string& part) const { return only.empty() || only == part; }
+};
+
+absl::StatusOr<Settings> ParseFlags(std::vector<std::string> flags) {
+  Settings settings = {.is_smoke = std::erase(flags, "--smoke") > 0};
+  settings.sizes = settings.is_smoke ? kSmokeSizes : Sizes();
+  bool chooses_cases = false;
+  for (std::size_t i = 0; i < flags.size(); i += 2) {
+    const std::string& flag = flags[i];
+    if (i + 1 == flags.size()) {
+      return absl::InvalidArgumentError(flag + " lacks its value");
+    }
+    const std::string& value = flags[i + 1];
+    if (flag == "--only") {
+      if (value != "processes" &&
+          std::ranges::count(kPartsInOneProcess, value, &Part::first) == 0) {
+        return absl::InvalidArgumentError("there is no part '" + value + "'");
+      }
+      settings.only = value;
+    } else if (flag == "--rounds") {
+      if (!absl::SimpleAtoi(value, &settings.sizes.rounds) || settings.sizes.rounds < 1) {
+        return absl::InvalidArgumentError("--rounds must be at least 1");
+      }
+    } else if (flag == "--seconds") {
+      double seconds = 0;
+      if (!absl::SimpleAtod(value, &seconds) || !(seconds >= 0.1 && seconds <= 3600)) {
+        return absl::InvalidArgumentError("--seconds must be from 0.1 to 3600");
+      }
+      settings.sizes.length = engine::Duration(std::llround(seconds * 1e9));
+    } else {
+      HALO_RETURN_IF_ERROR(ApplyCaseFlag(flag, value, settings.cases));
+      chooses_cases = true;
+    }
   }
-  const Sizes sizes = is_smoke ? kSmokeSizes : Sizes();
+  if (chooses_cases && !settings.Runs("processes")) {
+    return absl::InvalidArgumentError("a flag is only for the part processes");
+  }
+  return settings;
+}
+
+int Run(const std::vector<std::string>& flags) {
+  if (std::ranges::count(flags, "--help") > 0) {
+    std::cout << kLibraryUsage;
+    return 0;
+  }
+  const absl::StatusOr<Settings> settings = ParseFlags(flags);
+  if (!settings.ok()) {
+    std::cerr << settings.status().message() << "\n\n" << kLibraryUsage;
+    return 2;
+  }
+  const Sizes& sizes = settings->sizes;
   std::vector<Row> rows;
-  for (const auto& [name, compare] : parts) {
-    if (only.empty() || only == name) {
+  // It comes first, because the server of the other parts stays, and vacuums what they have left.
+  if (settings->Runs("processes")) {
+    CompareProcesses(settings->cases, sizes.rounds, sizes.length, rows);
+  }
+  for (const auto& [name, compare] : kPartsInOneProcess) {
+    if (settings->Runs(name)) {
       compare(sizes, rows);
     }
   }
   std::cout << "\n" << TableOf(rows) << "\n";
-  if (is_smoke) {
+  if (settings->is_smoke) {
     std::cout << "This was a smoke run; its figures mean nothing.";
   } else {
     std::cout << "Figures are medians of " << sizes.rounds << " interleaved rounds.";
   }
   std::cout << " Every measured append was read back.\n";
-  return !is_smoke && std::ranges::any_of(rows, MissesMust) ? 1 : 0;
+  return !settings->is_smoke && std::ranges::any_of(rows, MissesMust) ? 1 : 0;
 }
 
 }  // namespace
