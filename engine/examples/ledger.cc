@@ -5,8 +5,8 @@
 #include <engine/store.h>
 
 // An event is an amount, and an account's state is the sum of its events.
-std::int64_t AddAmount(std::int64_t balance, const engine::Record& event) {
-  return balance + std::stoll(std::string(event.payload.view()));
+std::int64_t AddAmount(std::int64_t balance, std::string_view event) {
+  return balance + std::stoll(std::string(event));
 }
 const engine::EventTable<std::int64_t> kAccounts(1, "accounts", AddAmount);
 
