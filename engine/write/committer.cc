@@ -97,23 +97,27 @@ void Committer::CommitUntilStopped() {
   }
 }
 
-bool Committer::RunPlaced(Leftovers& left) {
+std::optional<bool> Committer::RunPlaced(Leftovers& left) {
   const Duration began = options_.clock->SinceBoot();
   pin_ = policy_.Choose(follower_.ViewForWriters()->tx, began);
   if (pin_ != Pin::kNone) {
-    return false;
+    return std::nullopt;
   }
   FinishAll(left);
   Commands commands = queue_->TakeNextForGuess();
-  const auto transaction = commands.empty() ? nullptr : journal_.BeginPlaced();
+  if (commands.empty()) {
+    pin_ = Pin::kConflict;  // If any command waits, it needs the lock.
+    return false;
+  }
+  const auto transaction = journal_.BeginPlaced();
   const ViewPtr view = follower_.ViewForWriters();
   const LockedState state =
       ProvisionalState(journal_.catalogue(), *view, transaction ? transaction->origin() : Origin());
   if (!transaction || view->cursors().size() < view->streams.size() || !view->Whole().ok() ||
       !follower_.Deliver(state.news)) {
-    pin_ = commands.empty() ? Pin::kConflict : Pin::kOther;
+    pin_ = Pin::kOther;
     queue_->PutBack(std::move(commands));
-    return false;
+    return std::nullopt;
   }
   Batch batch = NewBatch(NoQuestion(), absl::OkStatus());
   batch.MakeOptimistic(nullptr);
@@ -131,7 +135,7 @@ bool Committer::RunPlaced(Leftovers& left) {
     queue_->PutBack({std::make_move_iterator(taken.begin()), std::make_move_iterator(taken.end())});
     MutexLock lock(mutex_);
     counters_.commands -= taken.size();  // They are judged again.
-    return false;
+    return std::nullopt;
   }
   if (!batch.empty() || batch.holds_answers()) {
     CommitPlaced(*transaction, std::move(batch), *view, began);
@@ -175,8 +179,8 @@ void Committer::CommitPlaced(PlacedTransaction& transaction, Batch batch, const 
 }
 
 bool Committer::RunOptimistic(Leftovers& left) {
-  if (options_.describe && RunPlaced(left)) {
-    return true;
+  if (const std::optional<bool> ran = options_.describe ? RunPlaced(left) : std::nullopt) {
+    return *ran;
   }
   const Duration began = options_.clock->SinceBoot();
   // The commands are taken first, so that the transaction's clock is not before their arrival.

@@ -157,8 +157,8 @@ class Committer {
   };
 
   void CommitUntilStopped();
-  // Returns false, and sets `pin_`, if the next batch must be pinned.
-  bool RunPlaced(Leftovers& left);
+  // Works as RunOptimistic, but returns nothing if the next batch must be pinned. It sets `pin_`.
+  std::optional<bool> RunPlaced(Leftovers& left);
   void CommitPlaced(PlacedTransaction& transaction, Batch batch, const View& view, Duration began);
   // Commits the next batch or answers the last one. False if it can do neither.
   bool RunOptimistic(Leftovers& left);
