@@ -42,6 +42,9 @@ class PostgresPlacedTransaction final : public PlacedTransaction {
   PlacedOutcome Commit(const Placing& placing, Deadline deadline) override {
     const Pool::Lease lease = std::move(lease_);  // Resolve may need the same connection.
     deadline = deadline.EarlierOf(context_.Patience());
+    if (!lease->Prepare({&context_.statements.place}, deadline).ok()) {
+      return {NotPlaced()};
+    }
     const Duration sent = SystemClock().SinceBoot();
     view_tx_ = placing.view_tx;
     expires_ = std::min(LaterBy(guess_.clock.Latest(sent), guess_.lifetime),

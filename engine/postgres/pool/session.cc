@@ -130,9 +130,10 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::Connect(
   // What inserts is prepared by who inserts: a table that somebody keeps others from changing, to
   // make an index perhaps, can still be read.
   std::vector<const Statement*> prepared = {
-      &statements.begin, &statements.settings,   &statements.lock,   &statements.news,
-      &statements.rows,  &statements.small_rows, &statements.tails,  &statements.answers,
-      &statements.ping,  &statements.catch_up,   &statements.append, &statements.lock_and_read};
+      &statements.begin,     &statements.settings,   &statements.lock,   &statements.news,
+      &statements.rows,      &statements.small_rows, &statements.tails,  &statements.answers,
+      &statements.ping,      &statements.catch_up,   &statements.append, &statements.lock_and_read,
+      &statements.await_mark};
   if (GUARD("postgres.insert-at-first-use", false)) {
     prepared.push_back(&statements.insert);
   }
