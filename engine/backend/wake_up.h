@@ -7,12 +7,14 @@
 
 namespace engine::inline libhalo {
 
-// The backend calls both functions on threads of its own, possibly at once. Neither may block.
+// The backend calls these functions on threads of its own, possibly at once. None may block.
 struct WakeUpTarget {
   // Asks for a catch-up that is sent after this call.
   std::function<void()> catch_up;
   // Says whether a client waits for events. A backend polls only while one does.
   std::function<bool()> has_watchers;
+  // Optional. Says whether the replies to this process's own commits bring the news at present.
+  std::function<bool()> gets_news = {};
 };
 
 // Destroying a subscription ends the wake-ups. It waits for a call to the target or the store that

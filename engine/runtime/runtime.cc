@@ -118,8 +118,10 @@ Runtime::Runtime(Engine& engine, Parts parts, const RuntimeSetup& setup)
       heartbeat_(engine.presence(), proof_, {&main_.follower(), &audit_.follower()},
                  HeartbeatOptionsOf(setup)),
       background_("background", look_interval_, [this] { LookAtStore(); }),
-      wake_ups_(engine.SubscribeToWakeUps(
-          {.catch_up = [this] { main_.Wake(); }, .has_watchers = setup.has_watchers})),
+      wake_ups_(
+          engine.SubscribeToWakeUps({.catch_up = [this] { main_.Wake(); },
+                                     .has_watchers = setup.has_watchers,
+                                     .gets_news = [this] { return committer_.IsPlacing(); }})),
       snapshots_(std::move(parts.snapshots)) {
   if (snapshots_ != nullptr) {
     snapshots_->Start(engine.journal());

@@ -173,6 +173,7 @@ void Committer::CommitPlaced(PlacedTransaction& transaction, Batch batch, const 
   if (last_tx && !batch.empty()) {
     policy_.NoteCommit(Tx{Raw(*last_tx) - Raw(batch.rows().back().tx) + Raw(view.tx) + 1}, *last_tx,
                        sent);
+    policy_.NotePlaced(options_.clock->SinceBoot());
     batch.NotePlace(*last_tx);
     Answer(batch);
   }

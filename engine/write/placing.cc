@@ -8,6 +8,8 @@ namespace {
 
 constexpr Duration kOtherWritersTime = std::chrono::seconds(1);
 constexpr Duration kPlacingPause = std::chrono::milliseconds(50);
+// A busy process places its next batch within this time.
+constexpr Duration kBusyWriterTime = std::chrono::milliseconds(20);
 
 }  // namespace
 
@@ -26,6 +28,10 @@ void PlacingPolicy::NoteCommit(Tx first, Tx last, Duration now) {
 
 void PlacingPolicy::NoteConflicts(Duration now) {
   paused_until_ = now + kPlacingPause;
+}
+
+void PlacingPolicy::NotePlaced(Duration now) {
+  placing_until_ = now + kBusyWriterTime;
 }
 
 void PlacingPolicy::NoteJournal(Tx newest, Duration now) {

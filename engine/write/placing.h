@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <optional>
 
@@ -28,6 +29,9 @@ class PlacingPolicy {
   void NoteCommit(Tx first, Tx last, Duration now);
   // Notes that writes keep conflicting, so that taking the lock first is cheaper for a while.
   void NoteConflicts(Duration now);
+  void NotePlaced(Duration now);
+  // Returns whether a batch was placed just before `now`. Any thread may call this function.
+  bool IsPlacing(Duration now) const { return now < placing_until_.load(); }
 
  private:
   void NoteJournal(Tx newest, Duration now);
@@ -35,6 +39,7 @@ class PlacingPolicy {
   std::optional<Tx> known_;  // The journal has had this transaction.
   Duration has_others_until_ = {};
   Duration paused_until_ = {};
+  std::atomic<Duration> placing_until_ = Duration();
 };
 
 // Returns a journal that ends where the view does, on which a batch gets its provisional numbers.

@@ -100,10 +100,25 @@ absl::Status Listener::Receive(Connection& connection) {
     if (senders.empty()) {
       RETURN_IF_ERROR(backend_.check(connection, Deadline::After(kListenTimeout)));
     } else if (!std::ranges::all_of(senders, backend_.is_own)) {
+      RETURN_IF_ERROR(PauseWhileNeedless(connection));
       target_.catch_up();
     }
     stats_->wake_ups_received += senders.size();
   }
+}
+
+// A notification wakes the server process of each listener, so a needless one does not even listen.
+absl::Status Listener::PauseWhileNeedless(Connection& connection) {
+  const auto is_needless = [this] {
+    return target_.gets_news && target_.gets_news() && !target_.has_watchers();
+  };
+  if (!is_needless()) {
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(connection.Run({{kUnlistenSql, {}}}, Deadline::After(kListenTimeout)).status);
+  while (Sleep(kWakePollInterval) && is_needless() && !connection.HasOldLogin()) {
+  }
+  return connection.Run({{kListenSql, {}}}, Deadline::After(kListenTimeout)).status;
 }
 
 void Listener::PollUntilStopped() {

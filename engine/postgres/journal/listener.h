@@ -42,6 +42,7 @@ class Listener final : public WakeUpSubscription {
   absl::StatusOr<std::unique_ptr<Connection>> Subscribe();
   // Returns when the connection fails or the listener stops.
   absl::Status Receive(Connection& connection);
+  absl::Status PauseWhileNeedless(Connection& connection);
   void PollUntilStopped();
   void SetListening(bool is_listening);
   bool IsStopping();

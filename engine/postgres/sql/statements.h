@@ -95,6 +95,7 @@ inline constexpr Setting kPins[] = {{"enable_indexscan", "on"},
 std::string NoTransactionTimeoutSql(std::string_view local);
 
 inline const Statement& kListenSql = *new Statement{"", "listen halo_journal"};
+inline const Statement& kUnlistenSql = *new Statement{"", "unlisten halo_journal"};
 inline const Statement& kNotifySql = *new Statement{"", "notify halo_journal"};
 
 // Returns the statement that limits a transaction of simple queries whose client has stalled.
