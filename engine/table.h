@@ -14,6 +14,7 @@
 #pragma once
 
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -42,11 +43,11 @@ struct Placeable {
   explicit Placeable(Function wrapped) : function(std::move(wrapped)) {}
 
   template <class... Arguments>
-  std::invoke_result_t<const Function&, Arguments...> operator()(Arguments&&... arguments) const {
-    return function(std::forward<Arguments>(arguments)...);
+  std::invoke_result_t<Function&, Arguments...> operator()(Arguments&&... arguments) const {
+    return std::invoke(function, std::forward<Arguments>(arguments)...);
   }
 
-  Function function;
+  mutable Function function;  // It may be a mutable lambda, as in a std::function.
 };
 
 // These two are private to Halo. A generic lambda gets the Record.
@@ -96,9 +97,9 @@ class Stream {
   static absl::StatusOr<Result> CallWithEvent(Function& function, const Record& event,
                                               Leading&&... leading) {
     if constexpr (TakesRecord<Function, Leading...>) {
-      return function(std::forward<Leading>(leading)..., event);
+      return std::invoke(function, std::forward<Leading>(leading)..., event);
     } else {
-      return function(std::forward<Leading>(leading)..., event.payload.view());
+      return std::invoke(function, std::forward<Leading>(leading)..., event.payload.view());
     }
   }
   template <class Function, class... Leading>
@@ -188,19 +189,22 @@ struct StateCodec {
 // A table's function, in either of its forms. Its last parameter is `std::string_view payload`, or
 // `const Record&` if it needs the key, the position or the time.
 template <class State, class... Leading>
-struct TableFunction {
+struct TableFunction : std::function<absl::StatusOr<State>(Leading..., const Record&)> {
+  using Call = std::function<absl::StatusOr<State>(Leading..., const Record&)>;
+
+  // NOLINTNEXTLINE(google-explicit-constructor): It converts as a std::function does.
+  TableFunction(std::nullptr_t /*none*/ = nullptr) {}
   template <class Function>
     requires(TakesRecord<Function, Leading...> ||
              std::is_invocable_v<Function&, Leading..., std::string_view>)
   // NOLINTNEXTLINE(google-explicit-constructor): A caller passes its function.
   TableFunction(Function function)
-      : call([function = std::move(function)](Leading... leading, const Record& record) mutable {
+      : Call([function = std::move(function)](Leading... leading, const Record& record) mutable {
           return Stream::CallWithEvent<State>(function, record, std::move(leading)...);
         }),
         needs_place(Stream::kNeedsPlace<Function, Leading...>) {}
 
-  std::function<absl::StatusOr<State>(Leading..., const Record&)> call;
-  bool needs_place;
+  bool needs_place = true;
 };
 
 // A stream with a state for each key. State must be a value: it has a default, its copies share
@@ -288,7 +292,7 @@ class EventTable : public Table<State> {
              StateCodec<State> codec = {})
       : Table<State>({.spec = {.id = StreamId{number}, .name = std::move(name)},
                       .needs_place = evolve.needs_place},
-                     typename Table<State>::FoldEvent{evolve.call}, std::move(codec)) {}
+                     typename Table<State>::FoldEvent{evolve}, std::move(codec)) {}
 
   Change Append(std::string key, std::string event) const {
     return {*this, std::move(key), std::move(event)};
@@ -329,9 +333,7 @@ class StateTable : public Table<State> {
              .holds_events = false,
              .names_retention = retention.has_value(),
              .needs_place = decode.needs_place},
-            [decode = std::move(decode.call)](const State* /*before*/, const Record& record) {
-              return decode(record);
-            },
+            [decode](const State* /*before*/, const Record& record) { return decode(record); },
             std::move(codec)) {}
 };
 
