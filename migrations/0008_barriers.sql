@@ -299,7 +299,8 @@ declare
   ids integer[];
   ends bigint[];
   end_digests bytea[];
-  harmless_txs bigint[] := '{}';
+  harmless_txs bigint[];
+  harmless_times timestamptz[];
   is_stale boolean;
   marked bigint;
   clock timestamptz;
@@ -337,11 +338,12 @@ begin
     end;
   end if;
 
+  -- A lost write leaves its facts behind. They are older than the rows that have its number now.
   if cardinality(model_streams) > 0 then
-    harmless_txs := array(
-      select generate_series(k.first_tx, k.last_tx) from (
+    select array_agg(h.tx), array_agg(h.at) into harmless_txs, harmless_times from (
+      select generate_series(k.first_tx, k.last_tx), k.at from (
         select * from halo_calls k where k.last_tx > view_tx order by k.last_tx limit 1000) k
-      where k.declarations = own_declarations and not k.facts && read_facts);
+      where k.declarations = own_declarations and not k.facts && read_facts) h(tx, at);
   end if;
   select array_agg(c.id), array_agg(coalesce(t.position, 0)),
     array_agg(int8send(coalesce(t.digest, 0))), coalesce(max(t.tx), 0), max(t.at),
@@ -355,7 +357,8 @@ begin
         where j.stream_id = c.id and j.position between c.after and t.position and case
           when j.position = c.after then j.digest <> c.digest
           else int4send(c.id) || coalesce(j.key, '') = any(read_keys)
-            or c.id = any(model_streams) and j.tx <> all(harmless_txs)
+            or c.id = any(model_streams)
+              and (j.at <= harmless_times[array_position(harmless_txs, j.tx)]) is not true
             or cardinality(read_prefixes) > 0 and exists (
               select from unnest(read_prefixes) p
               where substr(int4send(c.id) || coalesce(j.key, ''), 1, length(p)) = p) end) end)
