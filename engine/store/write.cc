@@ -1,5 +1,7 @@
 #include "engine/store/write.h"
 
+#include <algorithm>
+
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "engine/store/call.h"
@@ -110,7 +112,8 @@ class WriteCall final : public Call {
       case CommandOutcome::Kind::kNothing:
         RETURN_IF_ERROR(health_);
         result_ = GUARD("library.refusal", refusal_.ok())
-                      ? absl::StatusOr<WriteResult>(WriteResult{.tx = seen_, .has_changes = false})
+                      ? absl::StatusOr<WriteResult>(
+                            WriteResult{.tx = std::max(seen_, outcome.tx), .has_changes = false})
                       : refusal_;
         break;
     }

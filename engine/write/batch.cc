@@ -67,6 +67,13 @@ void Batch::SetPlacing(Pin pin, const Describe* describe) {
   }
 }
 
+void Batch::NoteCheckedReads(Tx last_tx) {
+  const std::uint64_t own = rows().empty() ? 0 : Raw(rows().back().tx) - Raw(rows().front().tx) + 1;
+  for (Held& held : held_) {
+    held.tx = Tx{Raw(last_tx) - own};
+  }
+}
+
 bool Batch::NotePin(Pin pin) {
   if (is_to_be_placed_ && GUARD_AGAINST("placed.pins", pin != Pin::kNone)) {
     pin_ = pin;

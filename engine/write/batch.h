@@ -99,6 +99,9 @@ class Batch {
   const Dependencies* dependencies() const { return dependencies_ ? &*dependencies_ : nullptr; }
   // Gives the commands the numbers that the database has chosen. REQUIRES: there are rows.
   void NotePlace(Tx last_tx) { tx_shift_ = Raw(last_tx) - Raw(rows().back().tx); }
+  // Notes that the database has found the reads current, and that the journal has then ended with
+  // `last_tx`. A command without records gets the number before the batch's rows.
+  void NoteCheckedReads(Tx last_tx);
   // Lets `lineage`, if not null, put its record before the first command's rows.
   void SetLineage(LineageWriter* lineage) { builder_.SetLineage(lineage); }
 

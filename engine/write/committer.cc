@@ -154,6 +154,9 @@ void Committer::CommitPlaced(PlacedTransaction& transaction, Batch batch, const 
   if (outcome.kind == CommitOutcome::Kind::kFailed) {
     return Missed(batch, assumed, found);
   }
+  if (found) {
+    batch.NoteCheckedReads(found->last_tx);
+  }
   EndHeldAnswers(batch, outcome);
   std::optional<Tx> last_tx;
   const auto resolve = [&](Deadline deadline) -> absl::StatusOr<bool> {
