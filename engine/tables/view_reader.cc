@@ -81,6 +81,10 @@ const Place* ViewReader::Locate(const Stream& declared) const {
     status = (*place)->kind == Place::Kind::kDerived ? image.derived[(*place)->slot].fault
                                                      : CheckIndexesKnown(image);
   }
+  // No fact says whether another process has repaired the read model meanwhile.
+  if (context_ != nullptr && place.ok() && GUARD_AGAINST("placed.fault-pins", !status.ok())) {
+    context_->footprint.NeedPlace(Pin::kOther);
+  }
   error_.Update(status);
   return status.ok() ? *place : nullptr;
 }
