@@ -8,11 +8,14 @@ test('ledger_replicas', ledger_replicas_test, protocol: 'gtest', suite: ['e2e', 
 
 random_shop = executable('random_shop', files('random_shop.cc'),
   override_options: unoptimised, dependencies: [store_dep])
+other_random_shop = executable('other_random_shop', files('random_shop.cc'),
+  override_options: unoptimised, dependencies: [store_dep], cpp_args: '-DHALO_SHOP_RELEASE="2"')
 serial_order_test = executable('serial_order_test', files('serial_order_test.cc'),
   override_options: unoptimised, dependencies: [postgres_support_dep, store_dep],
-  cpp_args: '-DHALO_RANDOM_SHOP="' + random_shop.full_path() + '"')
+  cpp_args: ['-DHALO_RANDOM_SHOP="' + random_shop.full_path() + '"',
+             '-DHALO_OTHER_RANDOM_SHOP="' + other_random_shop.full_path() + '"'])
 test('serial_order', serial_order_test, protocol: 'gtest', suite: ['e2e', 'library'],
-  is_parallel: false, timeout: 300, depends: random_shop)
+  is_parallel: false, timeout: 300, depends: [random_shop, other_random_shop])
 
 # The example's own meson.build is a user's project, so its target in this tree is here.
 orders_records = custom_target('orders_generated.h', output: 'orders_generated.h',

@@ -1,4 +1,4 @@
-store_cases += files('placed_test.cc',
+store_cases += files('placed_conflicts_test.cc', 'placed_numbers_test.cc', 'placed_test.cc',
   'async_test.cc', 'backlog_test.cc', 'execute_test.cc', 'health_test.cc',
   'history_test.cc', 'job_test.cc', 'lineage_test.cc', 'long_read_test.cc', 'open_test.cc',
   'padding_test.cc', 'quick_open_test.cc', 'repairer_test.cc', 'stop_test.cc',

@@ -144,12 +144,14 @@ class ReadModelPropertyTest : public LibraryTest {
     return RuntimeOf(*store).main().Last()->Find(stream.id())->has_skipped_rows;
   }
 
-  const EventTable<int> accounts{1, "accounts", AddNumber, CodecOfNumbers()};
-  const StateTable<int> limits{2, "limits", NumberIn, std::chrono::days(1), CodecOfNumbers()};
+  const EventTable<int> accounts{1, "accounts", Placeable(AddNumber), CodecOfNumbers()};
+  const StateTable<int> limits{2, "limits", Placeable(NumberIn), std::chrono::days(1),
+                               CodecOfNumbers()};
   const Index<int> by_digit{accounts, "by-digit", DigitsOf};
   const Index<int> by_parity{limits, "by-parity", ParityOf};
   const UniqueIndex<int> by_limit{limits, "by-limit", NumberUnlessZero};
-  const DerivedTable<int> sums{accounts, "sums", DigitsOfEvent, AddNumber, CodecOfNumbers()};
+  const DerivedTable<int> sums{accounts, "sums", Placeable(DigitsOfEvent), Placeable(AddNumber),
+                               CodecOfNumbers()};
   const std::vector<Stream> declared_models = {accounts,  limits,   by_digit,
                                                by_parity, by_limit, sums};
   const std::unique_ptr<support::PrivateDirectory> cache =
@@ -202,6 +204,32 @@ TEST_F(ReadModelPropertyTest, EachEqualsOneThatIsComputedFromTheJournal) {
   EXPECT_THAT(ReadRows(*store, by_limit).value(), HasSubstr("1001:stopped"));
   WriteAtRandom();
   ExpectAsJournal("after a stopped key");
+}
+
+TEST_F(ReadModelPropertyTest, EachEqualsTheJournalInThreeStoresThatPlace) {
+  constexpr int kWrites = 100;
+  std::vector<std::unique_ptr<Store>> stores(3);
+  std::ranges::generate(stores, [this] { return Store::Open(url, declared_models).value(); });
+  std::vector<Thread> writers;
+  for (const std::unique_ptr<Store>& own : stores) {
+    Changes changes;
+    std::generate_n(std::back_inserter(changes), kWrites, [this] { return RandomChange(); });
+    writers.emplace_back("writer", [&own, changes] {
+      for (const Change& change : changes) {
+        const absl::Status status = Commit(*own, {change});
+        EXPECT_TRUE(status.ok() || absl::IsAlreadyExists(status)) << status;
+        EXPECT_THAT(own->Health().clashes, testing::IsEmpty());
+      }
+    });
+  }
+  writers.clear();
+  for (std::unique_ptr<Store>& own : stores) {
+    store = std::move(own);
+    ExpectAsJournal("in one of three stores");
+  }
+  const std::string placed =
+      support::SqlValue(url, "select count(*) from halo_journal where flags & 16 <> 0").value();
+  EXPECT_GT(std::stoi(placed), kWrites / 4);
 }
 
 }  // namespace
