@@ -73,14 +73,16 @@ void CommandQueue::Add(PendingCommand pending) {
   }
 }
 
-void CommandQueue::Linger() const {
+std::size_t CommandQueue::waiting() const {
+  const MutexLock lock(mutex_);
+  return size();
+}
+
+void CommandQueue::Linger(std::size_t wanted) const {
   constexpr int kLooks = 150;
   for (int look = 0; look < kLooks; ++look) {
-    {
-      const MutexLock lock(mutex_);
-      if (size() > 0) {
-        return;
-      }
+    if (waiting() >= wanted) {
+      return;
     }
     std::this_thread::yield();
   }

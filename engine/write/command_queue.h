@@ -27,8 +27,9 @@ class CommandQueue {
   void Add(PendingCommand pending);
   bool HasPlaceFor(std::string_view tenant) const;
 
-  // Returns once a command waits, or after about 50 µs. It yields the processor, but never sleeps.
-  void Linger() const;
+  // Yields the processor for a moment, or until so many commands wait.
+  void Linger(std::size_t wanted = 1) const;
+  std::size_t waiting() const;
   // Blocks until a command waits, and returns the latest deadline of all, or nothing after Stop.
   std::optional<Deadline> WaitForCommands();
   // Adds what the store must be asked to judge the next commands.

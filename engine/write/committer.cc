@@ -178,7 +178,10 @@ void Committer::CommitPlaced(PlacedTransaction& transaction, Batch batch, const 
                        sent);
     policy_.NotePlaced(options_.clock->SinceBoot());
     batch.NotePlace(*last_tx);
+    // A call costs the database far more than a row, so the writers that come back share the next.
+    const std::size_t expected = queue_->waiting() + batch.size();
     Answer(batch);
+    queue_->Linger(options_.lingers ? expected : 0);
   }
 }
 

@@ -1,6 +1,7 @@
 #include "engine/postgres/sql/placed_rows.h"
 
 #include <algorithm>
+#include <atomic>
 #include <utility>
 
 #include "engine/base/random.h"
@@ -105,7 +106,9 @@ void AddPlacedAnswers(const Placing& placing, Params& params) {
 }  // namespace
 
 std::int64_t NewCallId() {
-  return Signed(SystemRandom().NextU64());
+  // Drawing a number for each call would cost a tenth of the process's time.
+  static std::atomic<std::uint64_t> next = SystemRandom().NextU64();
+  return Signed(next++);
 }
 
 Params PlaceParams(const Placing& placing, std::int64_t call_id) {
