@@ -283,7 +283,7 @@ create or replace procedure halo_place(
   row_flags smallint[], row_contents bigint[], row_records bytea[],
   answer_keys bytea[], answer_requests bytea[], answer_bodies bytea[], answer_txs integer[],
   -- The view on which the caller decided, and what it read there. A key and a prefix begin with the
-  -- four bytes of their stream.
+  -- four bytes of their stream. Those bytes alone, as a key, stand for the whole stream.
   streams integer[], positions bigint[], digests bigint[], view_tx bigint, new_keys bytea[],
   read_keys bytea[], read_prefixes bytea[], model_streams integer[], read_facts integer[],
   -- What later callers will compare their own reads with.
@@ -351,7 +351,8 @@ begin
     bool_or(case
       when c.after is null then false
       when c.after = coalesce(t.position, 0) then c.digest <> coalesce(t.digest, 0)
-      when coalesce(t.position, 0) - c.after not between 0 and 1000 or c.floor > c.after then true
+      when coalesce(t.position, 0) - c.after not between 0 and 1000 or c.floor > c.after
+        or int4send(c.id) = any(read_keys) then true
       else exists (
         select from halo_journal j
         where j.stream_id = c.id and j.position between c.after and t.position and case
@@ -430,15 +431,18 @@ begin
   -- This commit frees the lock without waiting for the disk, and ends the settings.
   ignored := set_config('synchronous_commit', 'off', true);
   commit and chain;
-  ignored := pg_catalog.set_config(setting_names[1], setting_values[1], true);
-  for i in 2..cardinality(setting_names) loop
-    ignored := set_config(setting_names[i], setting_values[i], true);
-  end loop;
+  -- A direct session has all settings but the time for the journal's lock.
+  if setting_names[2] is not null then
+    ignored := pg_catalog.set_config(setting_names[1], setting_values[1], true);
+    for i in 2..cardinality(setting_names) loop
+      ignored := set_config(setting_names[i], setting_values[i], true);
+    end loop;
+    if current_setting('transaction_timeout', true) <> '0' then
+      ignored := set_config('transaction_timeout', '0', true);
+    end if;
+  end if;
   if current_setting('synchronous_commit') not in ('on', 'remote_apply') then
     ignored := set_config('synchronous_commit', 'on', true);
-  end if;
-  if current_setting('transaction_timeout', true) <> '0' then
-    ignored := set_config('transaction_timeout', '0', true);
   end if;
   ignored := pg_advisory_xact_lock_shared(mark);
   -- The reply has the columns of halo_catch_up, whose comments explain the bound on its size.
@@ -455,8 +459,8 @@ begin
     from (select unnest(streams), unnest(positions)) c(id, after),
       lateral (
         select * from halo_journal j
-        where j.stream_id = c.id and j.position > c.after
-          and j.position <= ends[array_position(ids, c.id)]
+        where c.after < ends[array_position(ids, c.id)] and j.stream_id = c.id
+          and j.position > c.after and j.position <= ends[array_position(ids, c.id)]
         order by j.position desc limit 2048) j) n;
   -- Every reply rests on those rows, so it too waits for their mark.
   insert into halo_durable values (newest_tx, own_call);

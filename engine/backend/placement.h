@@ -18,7 +18,8 @@ namespace engine::inline libhalo {
 
 // What a batch has read and changed, in terms that a database can compare.
 struct Dependencies {
-  // Each begins with the four bytes of its stream's number, the highest first.
+  // Each begins with the four bytes of its stream's number, the highest first. A key that has
+  // only those stands for the whole stream.
   std::set<std::string> read_keys = {};
   std::set<std::string> read_prefixes = {};
 

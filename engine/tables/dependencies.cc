@@ -35,7 +35,8 @@ std::int32_t HashOfModel(const Place& place) {
 void AddRead(const Place& place, std::string_view fact, bool is_prefix, Dependencies& on) {
   const std::string_view key = fact.substr(place.facts.size());
   if (place.kind == Place::Kind::kStream) {
-    (is_prefix ? on.read_prefixes : on.read_keys).insert(WithStream(place.declared.id(), key));
+    (is_prefix && !key.empty() ? on.read_prefixes : on.read_keys)
+        .insert(WithStream(place.declared.id(), key));
     return;
   }
   on.model_streams.insert(place.declared.id());
@@ -63,7 +64,7 @@ Describe DescribeTables(const Declarations& declared, StreamId lineage) {
     // A lost history can leave facts behind for numbers that now belong to other writes. The next
     // write begins a branch, so those facts then have another hash.
     on.declarations = hash == 0 ? 0 : Raw(CombineHashes(view.Find(lineage)->digest, hash));
-    on.read_prefixes.insert(WithStream(lineage, ""));
+    on.read_keys.insert(WithStream(lineage, ""));
     for (const std::string& fact : footprint.reads()) {
       AddRead(declared.PlaceOf(fact), fact, /*is_prefix=*/false, on);
     }
