@@ -184,7 +184,7 @@ returns table (
   stream_id integer, floor bigint, floor_digest bigint, floor_rows bigint, floor_sum bigint,
   row_position bigint, tx bigint, at timestamptz, digest bigint, record bytea,
   clock timestamptz, server_start timestamptz, journal oid, in_recovery boolean)
-language plpgsql stable as $$
+language plpgsql volatile as $$
 begin
   server_start := pg_postmaster_start_time();
   journal := to_regclass('halo_journal');
