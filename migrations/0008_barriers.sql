@@ -86,6 +86,8 @@ create table if not exists halo_durable (
 );
 comment on table halo_durable is
   'Marks. The highest one says up to which transaction placed rows are durable, and may be read.';
+comment on column halo_durable.tx is 'All transactions up to this one are durable.';
+comment on column halo_durable.call_id is 'Tells the marks of one transaction apart.';
 
 create table if not exists halo_calls (
   last_tx bigint not null,
@@ -100,6 +102,14 @@ alter table halo_calls alter facts set statistics 0, alter facts set storage ext
 comment on table halo_calls is
   'Says for the commits of the last minutes which call made them, and which keys of indexes and '
   'derived tables they changed.';
+comment on column halo_calls.last_tx is 'The last transaction of the commit.';
+comment on column halo_calls.call_id is
+  'A random number, by which a writer that got no reply finds its commit.';
+comment on column halo_calls.first_tx is 'The first transaction of the commit.';
+comment on column halo_calls.at is 'The time of its rows.';
+comment on column halo_calls.declarations is
+  'A hash of the writer''s declarations and executable. Only equal ones give comparable facts.';
+comment on column halo_calls.facts is 'Hashes of the changed keys, or null after a purge.';
 
 -- Rows that are here already belong to the journal that an older dump has replaced.
 delete from halo_durable;
