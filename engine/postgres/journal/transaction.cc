@@ -146,13 +146,13 @@ absl::StatusOr<bool> PostgresTransaction::TryLock(const Question* question,
     RETURN_IF_ERROR(CheckCommit(*lease_, marked.results[0]));
     return false;
   }
-  const Result& locked = outcome.results[3];
-  const int last = locked.rows() - 1;
+  // The next step may have locked a newer table, for whose marks nobody has waited.
+  locked_oid_ = static_cast<std::uint32_t>(outcome.results[2].Int32(0, 1));
   if (question == nullptr) {
-    locked_oid_ = static_cast<std::uint32_t>(locked.Int64(last, 0));
     return true;
   }
-  locked_oid_ = static_cast<std::uint32_t>(locked.Int32(last, kLockedJournalOid));
+  const Result& locked = outcome.results[3];
+  const int last = locked.rows() - 1;
   ASSIGN_OR_RETURN(early_state_,
                    TakeAnswer(*question, /*with_lock=*/true, outcome.results, 3, sent));
   early_question_ = *question;

@@ -515,7 +515,9 @@ void Statements::SetRoutines(const std::string& quoted) {
   // A call has a null for each output.
   append = {"halo_append", "call " + call("halo_append", 36, ",null,null,null,null,null,null")};
   place = {"halo_place", "call " + call("halo_place", 30, ",null,null,null,null,null")};
-  await_mark = {"halo_await_mark", "select " + call("halo_await_mark", 1)};
+  await_mark = {"halo_await_mark",
+                "select " + call("halo_await_mark", 1) +
+                    ForSchema(", '@JOURNAL@'::pg_catalog.regclass::pg_catalog.oid", quoted)};
   tails_by_routine = {"", "select * from " + call("halo_tails", 1)};
   lock_and_read = {"halo_lock_and_read", "select * from " + call("halo_lock", 3)};
   insert_by_routine = {"", "select 1 / " + call("halo_insert", 17) + "::int4"};
