@@ -51,9 +51,19 @@ std::unique_ptr<PlacedTransaction> PostgresJournal::BeginPlaced() {
 absl::StatusOr<int> PostgresJournal::SweepPlacements(int limit, Deadline deadline) {
   const Deadline bounded = Bounded(deadline);
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kWrite, bounded));
-  ASSIGN_OR_RETURN(const std::vector<Result> removed,
-                   WriteOn(*lease, statements_, {SweepMarks(limit), SweepCalls(limit)},
-                           writes_.request_timeout, bounded));
+  // A late mark, or a row after a restore, can lie before those places.
+  if (const Duration now = SystemClock().SinceBoot(); now >= next_full_sweep_.load()) {
+    next_full_sweep_ = now + std::chrono::hours(1);
+    sweeps_marks_from_ = 0;
+    sweeps_calls_from_ = 0;
+  }
+  ASSIGN_OR_RETURN(
+      const std::vector<Result> removed,
+      WriteOn(*lease, statements_,
+              {SweepMarks(limit, sweeps_marks_from_), SweepCalls(limit, sweeps_calls_from_)},
+              writes_.request_timeout, bounded));
+  sweeps_marks_from_ = removed[0].Int64(0, 1);
+  sweeps_calls_from_ = removed[1].Int64(0, 1);
   return static_cast<int>(std::max(removed[0].Int64(0, 0), removed[1].Int64(0, 0)));
 }
 

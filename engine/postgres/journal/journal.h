@@ -2,6 +2,8 @@
 
 #pragma once
 
+#include <atomic>
+#include <cstdint>
 #include <memory>
 
 #include "engine/backend/journal.h"
@@ -72,6 +74,11 @@ class PostgresJournal final : public Journal {
   CatchUps catch_ups_;
   LastCommit last_commit_;
   const WriteContext writes_;
+  // An old snapshot keeps removed rows in their index, so each sweep begins where the last one
+  // found its first row. Any earlier value is right too.
+  std::atomic<std::int64_t> sweeps_marks_from_ = 0;
+  std::atomic<std::int64_t> sweeps_calls_from_ = 0;
+  std::atomic<Duration> next_full_sweep_ = Duration::zero();
 };
 
 }  // namespace engine::postgres::inline libhalo

@@ -21,17 +21,22 @@ where last_tx > $2::int8 and call_id = $1::int8 order by last_tx limit 1)sql"};
 // Every process sweeps, so each passes the rows that another has locked.
 const Statement& kSweepMarksSql = *new Statement{"", R"sql(with gone as (
   delete from halo_durable where ctid = any(array(
-    select ctid from halo_durable where tx < (select halo_mark())
+    select ctid from halo_durable where tx >= $2::int8 and tx < (select halo_mark())
     order by tx limit $1::int4 for update skip locked))
   returning 1)
-select count(*) from gone)sql"};
+select count(*), coalesce(
+  (select tx from halo_durable where tx >= $2::int8 order by tx limit 1), $2::int8)
+from gone)sql"};
 
 const Statement& kSweepCallsSql = *new Statement{"", R"sql(with gone as (
   delete from halo_calls where ctid = any(array(
-    select ctid from halo_calls order by last_tx limit $1::int4 for update skip locked))
-    and at < clock_timestamp() - $2::int8 * interval '1 microsecond'
+    select ctid from halo_calls where last_tx >= $2::int8
+    order by last_tx limit $1::int4 for update skip locked))
+    and at < clock_timestamp() - $3::int8 * interval '1 microsecond'
   returning 1)
-select count(*) from gone)sql"};
+select count(*), coalesce(
+  (select last_tx from halo_calls where last_tx >= $2::int8 order by last_tx limit 1), $2::int8)
+from gone)sql"};
 
 const Statement& kForgetFactsSql = *new Statement{
     "", "update halo_calls set facts = null where last_tx > 0 and cardinality(facts) > 0"};
@@ -143,12 +148,12 @@ Step FindCall(std::int64_t call_id, Tx view_tx) {
   return {kFindCallSql, Params().Int64(call_id).Int64(Signed(Raw(view_tx)))};
 }
 
-Step SweepMarks(int limit) {
-  return {kSweepMarksSql, Params().Int32(limit)};
+Step SweepMarks(int limit, std::int64_t from) {
+  return {kSweepMarksSql, Params().Int32(limit).Int64(from)};
 }
 
-Step SweepCalls(int limit) {
-  return {kSweepCallsSql, Params().Int32(limit).Micros(kCallLifetime)};
+Step SweepCalls(int limit, std::int64_t from) {
+  return {kSweepCallsSql, Params().Int32(limit).Int64(from).Micros(kCallLifetime)};
 }
 
 Step ForgetFacts() {

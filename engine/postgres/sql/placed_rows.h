@@ -27,9 +27,10 @@ Step MarkLastRows();
 Step NoteCall(std::span<const Record> rows, const Dependencies& dependencies);
 // Its result has the last `tx` of that call, if the call has committed after `view_tx`.
 Step FindCall(std::int64_t call_id, Tx view_tx);
-// Each removes up to `limit` rows that nobody needs any more, and its result has their number.
-Step SweepMarks(int limit);
-Step SweepCalls(int limit);
+// Each removes up to `limit` rows that nobody needs any more, beginning at the transaction `from`.
+// Its result has their number, and the transaction at which the next sweep may begin.
+Step SweepMarks(int limit, std::int64_t from);
+Step SweepCalls(int limit, std::int64_t from);
 // Removes the facts of all calls, because they are hashes of users' keys.
 Step ForgetFacts();
 
