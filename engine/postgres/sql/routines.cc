@@ -13,11 +13,17 @@
 namespace engine::postgres::inline libhalo {
 namespace {
 
-// $1 schema, $2 the routines' names.
-const Statement& kForbiddenRoutinesSql = *new Statement{"", R"sql(select p.proname::text
+// $1 schema, $2 the routines' names. They read halo_durable only once a row was placed, so a role
+// without that right would fail long after its start.
+const Statement& kForbiddenRoutinesSql =
+    *new Statement{"", R"sql(select 'execute on ' || p.proname::text
 from pg_catalog.pg_proc p join pg_catalog.pg_namespace n on n.oid = p.pronamespace
 where n.nspname = $1::text and p.proname = any($2::text[]::name[])
-  and not pg_catalog.has_function_privilege(p.oid, 'execute'))sql"};
+  and not pg_catalog.has_function_privilege(p.oid, 'execute')
+union all select 'select on halo_durable'
+from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = c.relnamespace
+where n.nspname = $1::text and c.relname = 'halo_durable'
+  and not pg_catalog.has_table_privilege(c.oid, 'select'))sql"};
 
 }  // namespace
 
@@ -30,10 +36,9 @@ absl::Status CheckMayCallRoutines(const Result& forbidden) {
   if (GUARD("postgres.routines-right", forbidden.rows() == 0)) {
     return absl::OkStatus();
   }
-  return WithReason(Reason::kForbidden,
-                    absl::PermissionDeniedError(absl::StrFormat(
-                        "the role lacks execute on %s; run %s as the owner of the tables",
-                        forbidden.Bytes(0, 0), CuresOfProgram().grant)));
+  return WithReason(Reason::kForbidden, absl::PermissionDeniedError(absl::StrFormat(
+                                            "the role lacks %s; run %s as the owner of the tables",
+                                            forbidden.Bytes(0, 0), CuresOfProgram().grant)));
 }
 
 void AddRoutineSettings(const Connection& connection, const Statements& statements,

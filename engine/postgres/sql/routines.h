@@ -10,7 +10,7 @@
 namespace engine::postgres::inline libhalo {
 
 // CheckMayCallRoutines takes the result of this step. It fails with kPermissionDenied and the cure
-// if the role may not execute one of the routines.
+// if the role may not execute one of the routines, or read the marks as they do.
 Step FindForbiddenRoutines(const Statements& statements);
 absl::Status CheckMayCallRoutines(const Result& forbidden);
 
