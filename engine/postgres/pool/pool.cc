@@ -261,7 +261,11 @@ std::optional<Pool::Lease> Pool::TryAcquire(Lane lane) {
   Lane place = lane;
   {
     MutexLock lock(mutex_);
-    if (!TakePlace(lane, &place)) {
+    // A placed call waits for the standby without the journal's lock, so such calls could fill the
+    // pool. The plain way takes the lock, and only its holder can wait for the standby.
+    const bool has_abandoned =
+        lane == Lane::kCommit && std::ranges::count(abandoned_, lane, &Abandoned::lane) > 0;
+    if (has_abandoned || !TakePlace(lane, &place)) {
       return std::nullopt;
     }
   }

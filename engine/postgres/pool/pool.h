@@ -83,6 +83,7 @@ class Pool {
   // whose places abandoned commits hold for a reason that the watchdog gave.
   absl::StatusOr<Lease> Acquire(Lane lane, Deadline deadline);
   // The same without waiting: nothing when there is no place, or no connection at hand.
+  // The lane kCommit also gets nothing while one of its abandoned commits has not ended.
   std::optional<Lease> TryAcquire(Lane lane);
   // Opens or replaces the connection for commits, if it needs that, before a commit waits for it.
   void PrepareCommits(Deadline deadline);
