@@ -43,6 +43,7 @@ INSTANTIATE_TEST_SUITE_P(
         Rule{"IncludeArrows", CheckIncludeArrows}, Rule{"EngineRooms", CheckEngineRooms},
         Rule{"ApiLayers", CheckApiLayers}, Rule{"ApiBuildFiles", CheckApiBuildFiles},
         Rule{"SqlStaysInBackends", CheckSqlStaysInBackends},
+        Rule{"JournalIsReadThroughMarks", CheckJournalIsReadThroughMarks},
         Rule{"HttpLibraryStaysInTransport", CheckHttpLibraryStaysInTransport},
         Rule{"BannedCalls", CheckBannedCalls},
         Rule{"LoopsOutliveTheirRange", CheckLoopsOutliveTheirRange},

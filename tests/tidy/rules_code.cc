@@ -133,7 +133,63 @@ bool IsProduct(const SourceFile& file) {
          file.IsUnder("api") || file.IsUnder("migrations");
 }
 
+// The places in engine/postgres whose text may name the journal's table, other than in quotes as a
+// name for the catalogue. Each is a file, and the text around the name.
+constexpr std::pair<std::string_view, std::string_view> kUsesOfTheBareJournal[] = {
+    {"admin/dump.cc", "exists (select 1 from halo_journal where stream_id"},
+    {"admin/inspect.cc", ".halo_journal"},
+    {"admin/loader.cc", "halo_journal"},
+    {"admin/migrate.cc", ".halo_journal"},
+    {"admin/migrate.cc", "halo_journal"},
+    {"client/query_times.cc", "halo_journal"},
+    {"client/query_times.h", "halo_journal"},
+    {"journal/append_probe.cc", "into halo_journal select j.* from halo_journal j where false"},
+    {"journal/transaction.cc", "halo_journal was replaced"},
+    {"postgres.cc", ".halo_journal"},
+    {"sql/rights.h", "halo_journal"},
+    {"sql/rows.cc", "the table halo_journal is gone"},
+    {"sql/statements.cc", ".halo_journal"},
+    {"sql/statements.cc", "@JOURNAL@"},
+    {"sql/statements.cc", "@JOURNAL@ in access share mode"},
+    {"sql/statements.cc", "insert into @JOURNAL@"},
+    {"sql/statements.cc", "delete from @JOURNAL@"},
+    {"sql/statements.h", "listen halo_journal"},
+    {"sql/statements.h", "notify halo_journal"},
+};
+
+// A listed text without a space must be the whole literal.
+bool NamesTheBareJournal(const SourceFile& file, std::string text) {
+  const auto erase = [&text](std::string_view part) {
+    for (std::size_t at = text.find(part); at != std::string::npos; at = text.find(part)) {
+      text.erase(at, part.size());
+    }
+  };
+  erase("'halo_journal'");
+  erase("'@JOURNAL@'");
+  for (const auto& [path, use] : kUsesOfTheBareJournal) {
+    if (file.path == "engine/postgres/" + std::string(path) &&
+        (text == use || use.find(' ') != std::string_view::npos)) {
+      erase(use);
+    }
+  }
+  return FindWord(text, "halo_journal") != std::string::npos ||
+         text.find("@JOURNAL@") != std::string::npos;
+}
+
 }  // namespace
+
+Violations CheckJournalIsReadThroughMarks(const SourceTree& tree) {
+  Violations violations;
+  for (const SourceFile& file : tree.files) {
+    for (const Literal& literal : file.literals) {
+      if (file.IsUnder("engine/postgres") && NamesTheBareJournal(file, literal.text)) {
+        violations.push_back(absl::StrFormat("%s:%d: read halo_readable() instead of halo_journal",
+                                             file.path, literal.line));
+      }
+    }
+  }
+  return violations;
+}
 
 Violations CheckSqlStaysInBackends(const SourceTree& tree) {
   Violations violations;

@@ -35,6 +35,19 @@ std::string Repeat(const std::string& text, int times) {
   return all;
 }
 
+TEST(BareJournalTest, IsNamedOnlyWhereTheListAllows) {
+  const auto check = [](const std::string& file, const std::string& sql) {
+    return CheckJournalIsReadThroughMarks(Tree({{"engine/" + file, "f(\"" + sql + "\");\n"}}));
+  };
+  EXPECT_THAT(check("postgres/a.cc", "select * from halo_journal"),
+              ElementsAre(StartsWith("engine/postgres/a.cc:1: read halo_readable()")));
+  EXPECT_EQ(check("postgres/sql/statements.cc", "select * from @JOURNAL@ j").size(), 1);
+  EXPECT_EQ(check("postgres/admin/loader.cc", "select * from halo_journal").size(), 1);
+  EXPECT_THAT(check("postgres/sql/statements.cc", "delete from @JOURNAL@ j"), IsEmpty());
+  EXPECT_THAT(check("postgres/a.cc", "select 'halo_journal'::regclass"), IsEmpty());
+  EXPECT_THAT(check("sqlite/a.cc", "select * from halo_journal"), IsEmpty());
+}
+
 TEST(IncludeArrowsTest, PointDownOnly) {
   EXPECT_THAT(CheckIncludeArrows(Tree({{"engine/a.cc", "#include \"schemas/streams.h\"\n"}})),
               ElementsAre("engine/a.cc:1: engine may not include schemas/streams.h"));
