@@ -15,7 +15,8 @@ test('engine', engine_test, protocol: 'gtest', suite: ['unit', 'quick', 'library
 
 store_test = executable('store_test', store_cases,
   override_options: unoptimised,
-  cpp_args: '-DHALO_LATE_EXIT="@0@"'.format(late_exit.full_path()),
+  cpp_args: ['-DHALO_LATE_EXIT="@0@"'.format(late_exit.full_path()),
+             '-DHALO_SOURCE_ROOT="' + meson.project_source_root() + '"'],
   dependencies: [engine_support_dep, postgres_support_dep, store_dep])
 test('store', store_test, protocol: 'gtest', suite: ['postgres', 'library'], timeout: 300,
   depends: late_exit)

@@ -96,6 +96,7 @@ struct FaultProxy::Connection {
   bool server_told = false;  // That the client has ended.
   bool server_ended = false;
   bool cut_at_end_of_request = false;
+  bool has_held_commit = false;
   bool is_clients_turn = true;
 };
 
@@ -170,6 +171,7 @@ void FaultProxy::Release() {
   engine::MutexLock lock(mutex_);
   faults_.hold_to_server = false;
   faults_.hold_to_client = false;
+  faults_.hold_commit = false;
   faults_.holding = false;
   Wake();
 }
@@ -229,6 +231,7 @@ bool FaultProxy::TakeCut(Cut cut) {
     return false;
   }
   faults_.cut_armed = false;
+  faults_.hold_commit |= cut == Cut::kHeld;
   ++faults_.cuts;
   return true;
 }
@@ -272,6 +275,10 @@ void FaultProxy::Accept(Connections& connections) {
   }
 }
 
+bool FaultProxy::IsHeld(const Connection& connection, const Faults& faults) {
+  return faults.hold_to_server || (faults.hold_commit && connection.has_held_commit);
+}
+
 void FaultProxy::Wait(const Connections& connections, const Faults& faults) const {
   std::vector<pollfd> polled = {{listener_, POLLIN, 0}, {wake_fd_, POLLIN, 0}};
   engine::Duration wait = std::chrono::hours(1);
@@ -281,7 +288,7 @@ void FaultProxy::Wait(const Connections& connections, const Faults& faults) cons
     }
   };
   for (const auto& connection : connections) {
-    const bool waiting = !connection->to_server.empty() && !faults.hold_to_server;
+    const bool waiting = !connection->to_server.empty() && !IsHeld(*connection, faults);
     const engine::Duration until =
         waiting ? connection->to_server.front().due - Clock() : engine::Duration::max();
     if (until > engine::Duration::zero()) {
@@ -311,7 +318,7 @@ void FaultProxy::Forward(Connection& connection, const Faults& faults) {
       connection.to_server.push_back({std::move(message), Clock() + faults.delay});
     }
   }
-  if (!faults.hold_to_server) {
+  if (!IsHeld(connection, faults)) {
     ForwardToServer(connection, faults);
   }
   if (!connection.to_server.empty()) {
@@ -342,10 +349,15 @@ void FaultProxy::ForwardToServer(Connection& connection, const Faults& faults) {
     if (commits && TakeCut(Cut::kBefore)) {
       return connection.CutOff();
     }
-    if (commits && TakeCut(Cut::kAfter)) {
+    const bool is_held = commits && TakeCut(Cut::kHeld);
+    if (is_held || (commits && TakeCut(Cut::kAfter))) {
       connection.cut_at_end_of_request = true;
       connection.CloseClient();
       connection.client_ended = true;
+    }
+    if (is_held) {
+      connection.has_held_commit = true;
+      return;
     }
     if (!Write(connection.server, next.message.bytes)) {
       return connection.CutOff();

@@ -29,6 +29,7 @@ class FaultProxy {
   enum class Cut {
     kBefore,  // The server never gets the commit, and rolls back.
     kAfter,   // The server gets the commit, the client never gets the answer.
+    kHeld,    // The client is cut at once, and the server gets the commit only at Release.
   };
   enum class Direction { kToServer, kToClient, kBoth };
 
@@ -70,6 +71,7 @@ class FaultProxy {
     bool cut_all = false;
     bool hold_to_server = false;
     bool hold_to_client = false;
+    bool hold_commit = false;
     engine::Duration delay = engine::Duration::zero();
     int cuts = 0;
     int statements_left = -1;  // Negative without StopAfter.
@@ -86,6 +88,7 @@ class FaultProxy {
   void Run();
   Faults Now() const;
   void Accept(Connections& connections);
+  static bool IsHeld(const Connection& connection, const Faults& faults);
   // Waits until something can be done, at most until the next delayed message is due.
   void Wait(const Connections& connections, const Faults& faults) const;
   void Forward(Connection& connection, const Faults& faults);
