@@ -13,6 +13,8 @@
 #include "projections/statuses/renewal.h"
 #include "projections/statuses/state.h"
 #include "tests/nemesis/sweep/site.h"
+#include "tests/support/placed_call.h"
+#include "tests/support/poll.h"
 
 namespace sweep {
 namespace {
@@ -130,6 +132,31 @@ Answer WriteBeforeFolding(Replica& replica, const Task& task, Deadline deadline)
       replica.CommitLocked({PutOnce(task.id)}, {.deadline = deadline, .shares_commit = true}));
 }
 
+// The server never places a write, so this one bypasses the committer. It has a retry key.
+Answer WritePlaced(Replica& replica, const Task& task, Deadline deadline) {
+  engine::Journal& journal = replica.store().journal();
+  const auto tails = journal.Tails(deadline);
+  if (!tails.ok()) {
+    return Answer::kNone;
+  }
+  support::PlacedCall call(journal, support::EndsOf(*tails));
+  if (!call.has_begun()) {
+    journal.Begin(deadline).IgnoreError();  // Only the plain way opens a connection for commits.
+    return Answer::kNone;
+  }
+  call.Add(support::kThings, task.id, "value").Keep(support::ToyKey(task.id).key);
+  const auto [commit, found] = call.Commit(deadline);
+  if (commit.kind != engine::CommitOutcome::Kind::kUnknown) {
+    return commit.why.ok() || (found && !found->answers.empty()) ? Answer::kSuccess : Answer::kNone;
+  }
+  absl::StatusOr<std::optional<engine::Tx>> resolved;
+  if (!support::WaitFor([&] { return (resolved = call.Resolve(deadline)).ok(); }, deadline,
+                        std::chrono::milliseconds(50))) {
+    return Answer::kUnknown;
+  }
+  return resolved->has_value() ? Answer::kSuccess : Answer::kNone;
+}
+
 absl::Status LiftBarrier(Site& site, Task& /*task*/) {
   return site.Run("update halo_schema_migrations set min_binary_schema = 7 where version = 8");
 }
@@ -230,6 +257,7 @@ std::vector<Work> JournalWork() {
        .run = WriteBeforeFolding,
        .stored = kRowsOfKey},
       {.name = "write with a key", .prepare = BeCurrent, .run = with_key, .stored = kRowsOfKey},
+      {.name = "placed write", .prepare = BeCurrent, .run = WritePlaced, .stored = kRowsOfKey},
       {.name = "repeated report",
        .prepare = ReportFirst,
        .run = RepeatReport,
