@@ -74,6 +74,15 @@ void Batch::NoteCheckedReads(Tx last_tx) {
   }
 }
 
+// A few conflicting commands can wait for the next batch. Many are faster in rounds.
+Pin Batch::FinalPin(const std::deque<PendingCommand>& left) const {
+  const auto waits = [this](const PendingCommand& pending) { return WaitsForRound(pending); };
+  if (std::cmp_greater(4 * std::ranges::count_if(left, waits), size())) {
+    return Pin::kConflict;
+  }
+  return rows().size() > kMaxPlacedRows || !dependencies_ ? Pin::kOther : pin_;
+}
+
 bool Batch::NotePin(Pin pin) {
   if (is_to_be_placed_ && GUARD_AGAINST("placed.pins", pin != Pin::kNone)) {
     pin_ = pin;

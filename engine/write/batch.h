@@ -94,6 +94,9 @@ class Batch {
   // exact place, and pin() has the reason.
   void SetPlacing(Pin pin, const Describe* describe);
   Pin pin() const { return pin_; }
+  // Returns why a judged batch cannot be placed after all, or Pin::kNone. `left` are the commands
+  // that it has not taken.
+  Pin FinalPin(const std::deque<PendingCommand>& left) const;
   bool is_to_be_placed() const { return is_to_be_placed_; }
   // Null if they were not collected, or may lack a change.
   const Dependencies* dependencies() const { return dependencies_ ? &*dependencies_ : nullptr; }

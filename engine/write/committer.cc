@@ -122,11 +122,8 @@ std::optional<bool> Committer::RunPlaced(Leftovers& left) {
   Batch batch = NewBatch(NoQuestion(), absl::OkStatus());
   batch.MakeOptimistic(nullptr);
   JudgeAll(commands, *view, state, batch);
-  pin_ = batch.rows().size() > kMaxPlacedRows || !batch.dependencies() ? Pin::kOther : batch.pin();
-  // A few conflicting commands can wait for the next batch. Many are faster in rounds.
-  const auto waits = [&batch](const auto& pending) { return batch.WaitsForRound(pending); };
-  if (std::cmp_greater(4 * std::ranges::count_if(commands, waits), batch.size())) {
-    pin_ = Pin::kConflict;
+  pin_ = batch.FinalPin(commands);
+  if (pin_ == Pin::kConflict) {
     policy_.NoteConflicts(began);
   }
   queue_->PutBack(std::move(commands));
@@ -154,19 +151,18 @@ void Committer::CommitPlaced(PlacedTransaction& transaction, Batch batch, const 
   if (outcome.kind == CommitOutcome::Kind::kFailed) {
     return Missed(batch, assumed, found);
   }
+  std::optional<Tx> last_tx;
   if (found) {
+    last_tx = found->last_tx;
     batch.NoteCheckedReads(found->last_tx);
+    NoteCommit(transaction.origin(), began, sent);
   }
   EndHeldAnswers(batch, outcome);
-  std::optional<Tx> last_tx;
   const auto resolve = [&](Deadline deadline) -> absl::StatusOr<bool> {
     ASSIGN_OR_RETURN(last_tx, transaction.Resolve(deadline));
     return last_tx.has_value();
   };
-  if (found) {
-    last_tx = found->last_tx;
-    NoteCommit(transaction.origin(), began, sent);
-  } else if (batch.empty() || !AwaitOutcome(batch, resolve).value_or(false)) {
+  if (!found && (batch.empty() || !AwaitOutcome(batch, resolve).value_or(false))) {
     return Missed(batch, assumed, std::nullopt);  // The plain way finds the cause.
   }
   // The writes are durable, so they are answered even if this process cannot fold them yet.
@@ -174,9 +170,7 @@ void Committer::CommitPlaced(PlacedTransaction& transaction, Batch batch, const 
     CatchUpFully(journal_, follower_, batch.EarliestDeadline()).IgnoreError();
   }
   if (last_tx && !batch.empty()) {
-    policy_.NoteCommit(Tx{Raw(*last_tx) - Raw(batch.rows().back().tx) + Raw(view.tx) + 1}, *last_tx,
-                       sent);
-    policy_.NotePlaced(options_.clock->SinceBoot());
+    policy_.NotePlaced(*last_tx, batch.size(), options_.clock->SinceBoot());
     batch.NotePlace(*last_tx);
     // A call costs the database far more than a row, so the writers that come back share the next.
     const std::size_t expected = queue_->waiting() + batch.size();

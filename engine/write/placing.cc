@@ -30,7 +30,8 @@ void PlacingPolicy::NoteConflicts(Duration now) {
   paused_until_ = now + kPlacingPause;
 }
 
-void PlacingPolicy::NotePlaced(Duration now) {
+void PlacingPolicy::NotePlaced(Tx last, std::size_t writes, Duration now) {
+  NoteCommit(Tx{Raw(last) - writes + 1}, last, now);
   placing_until_ = now + kBusyWriterTime;
 }
 

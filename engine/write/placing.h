@@ -27,9 +27,10 @@ class PlacingPolicy {
   Pin Choose(Tx newest, Duration now);
   // Notes a commit of this process.
   void NoteCommit(Tx first, Tx last, Duration now);
+  // The same for so many writes that were placed.
+  void NotePlaced(Tx last, std::size_t writes, Duration now);
   // Notes that writes keep conflicting, so that taking the lock first is cheaper for a while.
   void NoteConflicts(Duration now);
-  void NotePlaced(Duration now);
   // Returns whether a batch was placed just before `now`. Any thread may call this function.
   bool IsPlacing(Duration now) const { return now < placing_until_.load(); }
 
