@@ -6,7 +6,6 @@
 
 #include "engine/base/commit_times.h"
 #include "engine/base/guard.h"
-#include "engine/base/logging.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/state/history.h"
@@ -20,6 +19,8 @@
 namespace engine::inline libhalo {
 namespace {
 
+using Stage = PendingCommand::Stage;
+
 constexpr int kMaxDeferrals = 2;
 
 // A transaction looks at more commands than it takes, because some conflict. It does not look at
@@ -32,8 +33,6 @@ const Question& NoQuestion() {
   static const auto& question = *new Question;
   return question;
 }
-
-using Stage = PendingCommand::Stage;
 
 // Whether another try of the same commands may well succeed.
 bool IsTheStoresFault(const absl::Status& why) {
@@ -344,10 +343,10 @@ void Committer::RunTransaction(Deadline patience) {
   }
   const Duration sent = options_.clock->SinceBoot();
   CommitOutcome outcome;
-  if (const Dependencies* changes = batch.dependencies(); changes && changes->declarations != 0) {
-    (*transaction)->NoteChanges(*changes);
-  }
   if (!batch.empty()) {
+    if (const Dependencies* changes = batch.dependencies(); changes && changes->declarations != 0) {
+      (*transaction)->NoteChanges(*changes);
+    }
     outcome.why = (*transaction)->Append(batch.rows(), batch.answers());
   }
   if (outcome.why.ok()) {
