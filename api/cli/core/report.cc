@@ -6,6 +6,7 @@
 
 #include "api/cli/core/terminal.h"
 #include "api/common/json_path.h"
+#include "engine/base/clock.h"
 #include "engine/base/status_macros.h"
 
 namespace api::cli {

@@ -7,6 +7,7 @@
 #include "api/cli/doctor/doctor.h"
 #include "api/control/shared/portal.h"
 #include "api/policy/policy.h"
+#include "engine/backend/engine.h"
 
 namespace api::cli::doctor {
 

@@ -6,6 +6,7 @@
 
 #include "api/cli/core/terminal.h"
 #include "api/cli/doctor/checks.h"
+#include "api/cli/store/storage.h"
 #include "api/common/quoting.h"
 #include "api/common/replica_name.h"
 #include "api/common/text_file.h"

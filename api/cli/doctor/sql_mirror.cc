@@ -3,6 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/doctor/checks.h"
+#include "api/cli/store/storage.h"
 #include "api/common/text_file.h"
 #include "api/mirror/tables.h"
 #include "api/replica/cursor.h"

@@ -10,6 +10,8 @@
 
 #include "api/cli/core/client.h"
 #include "api/cli/doctor/checks.h"
+#include "api/cli/store/commands.h"
+#include "api/cli/store/storage.h"
 #include "api/cli/store/store_layout.h"
 #include "api/common/quoting.h"
 #include "api/control/audit/export/forwarder.h"

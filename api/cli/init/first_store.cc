@@ -1,6 +1,7 @@
 // Makes the store of a new installation, or finds the one that is there.
 
 #include "api/cli/init/setup.h"
+#include "api/cli/store/storage.h"
 #include "api/cli/store/store.h"
 #include "api/import/hyperfleet.h"
 #include "api/import/hyperfleet_tables.h"

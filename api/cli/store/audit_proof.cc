@@ -6,6 +6,7 @@
 #include "api/cli/core/nouns.h"
 #include "api/cli/store/audit_copy.h"
 #include "api/cli/store/signed_chain.h"
+#include "api/cli/store/storage.h"
 #include "api/common/terminal_text.h"
 #include "engine/base/status_macros.h"
 #include "schemas/streams.h"

@@ -5,6 +5,7 @@
 #include "api/cli/core/nouns.h"
 #include "api/cli/core/progress.h"
 #include "api/cli/core/report.h"
+#include "api/cli/store/commands.h"
 #include "engine/base/status_macros.h"
 #include "engine/file/file.h"
 #include "engine/sqlite/backend.h"

@@ -3,6 +3,7 @@
 #include "api/cli/core/nouns.h"
 #include "api/cli/core/report.h"
 #include "api/cli/core/terminal.h"
+#include "api/cli/store/storage.h"
 #include "api/cli/store/store.h"
 #include "api/common/json_path.h"
 #include "api/control/recovery/orders.h"

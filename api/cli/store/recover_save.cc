@@ -11,6 +11,7 @@
 #include "api/cli/core/progress.h"
 #include "api/cli/core/report.h"
 #include "api/cli/store/print.h"
+#include "api/cli/store/storage.h"
 #include "api/cli/store/store.h"
 #include "api/common/durable_file.h"
 #include "engine/base/disk.h"

@@ -6,6 +6,8 @@
 #include "api/cli/core/nouns.h"
 #include "api/cli/core/progress.h"
 #include "api/cli/core/report.h"
+#include "api/cli/store/commands.h"
+#include "api/cli/store/storage.h"
 #include "api/cli/store/store.h"
 #include "api/cli/store/store_layout.h"
 #include "api/common/json_path.h"

@@ -12,6 +12,7 @@
 #include "api/cli/core/nouns.h"
 #include "api/cli/core/report.h"
 #include "api/cli/core/terminal.h"
+#include "api/cli/store/commands.h"
 #include "api/cli/store/print.h"
 #include "api/cli/store/store_layout.h"
 #include "api/common/json_path.h"

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "api/cli/core/command.h"
+#include "api/cli/store/storage.h"
 #include "engine/state/lineage.h"
 
 namespace api::cli {

@@ -6,6 +6,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/core/terminal.h"
+#include "engine/backend/journal.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 

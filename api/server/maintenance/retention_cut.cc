@@ -15,6 +15,7 @@
 #include "api/server/maintenance/retention_sweep.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
+#include "engine/base/status_macros.h"
 #include "engine/compaction/compactor.h"
 #include "engine/compaction/trusted_clock.h"
 #include "projections/audit.h"

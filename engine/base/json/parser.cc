@@ -193,7 +193,7 @@ JsonParse Refuse(JsonErrorKind kind, std::size_t offset, std::string_view what) 
   return result;
 }
 
-std::string_view Describe(const json::error_code& error) {
+std::string_view ExplainError(const json::error_code& error) {
   switch (static_cast<json::error>(error.value())) {
     case json::error::incomplete:
       return "unexpected end of the document";
@@ -231,7 +231,7 @@ JsonParse ParseJson(std::string_view text, JsonNumbers numbers, bool allow_nul) 
   }
   if (error) {
     const std::string_view what =
-        builder.refusal().empty() ? Describe(error) : std::string_view(builder.refusal());
+        builder.refusal().empty() ? ExplainError(error) : std::string_view(builder.refusal());
     return Refuse(builder.kind(), end, what);
   }
   if (end != text.size()) {

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "engine/postgres/options.h"
+#include "engine/record.h"
 
 namespace engine::postgres::inline libhalo {
 

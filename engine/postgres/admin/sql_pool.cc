@@ -6,6 +6,7 @@
 
 #include "engine/base/status_macros.h"
 #include "engine/postgres/admin/exposure.h"
+#include "engine/postgres/pool/pool.h"
 #include "engine/postgres/pool/session.h"
 #include "engine/postgres/sql/ask.h"
 #include "engine/postgres/sql/schema.h"

@@ -8,6 +8,7 @@
 #include "engine/base/bytes.h"
 #include "engine/base/text.h"
 #include "engine/compaction/compactor.h"
+#include "engine/file/file.h"
 #include "engine/sqlite/backend.h"
 #include "schemas/streams.h"
 

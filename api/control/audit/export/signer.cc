@@ -4,6 +4,7 @@
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
+#include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "projections/audit.h"
 #include "projections/audit_debts.h"
