@@ -14,7 +14,7 @@ engine_part = {
 subdir('base')
 
 # These folders share one unit, which compiles faster.
-engine_sources = []
+engine_sources = base_thread_users
 foreach folder : ['backend', 'audit', 'leader', 'state', 'heartbeat', 'read', 'write', 'startup',
                   'compaction', 'runtime']
   subdir(folder)
