@@ -308,14 +308,14 @@ class StateTable : public Table<State> {
   // Replaced records stay for as long as the store has recorded for this table, or else for 30
   // days. It is a template so that a fourth argument `{}` means the retention zero.
   template <class = void>
-  StateTable(std::uint32_t number, std::string name, Decode decode, StateCodec<State> codec = {})
-      : StateTable({StreamId{number}, std::move(name)}, {}, std::move(decode), std::move(codec)) {}
+  StateTable(std::uint32_t number, std::string name, const Decode& decode,
+             StateCodec<State> codec = {})
+      : StateTable({StreamId{number}, std::move(name)}, {}, decode, std::move(codec)) {}
   // They stay for `retention`, or for ever if that is zero. Store::Open records it for all
   // processes.
-  StateTable(std::uint32_t number, std::string name, Decode decode, Duration retention,
+  StateTable(std::uint32_t number, std::string name, const Decode& decode, Duration retention,
              StateCodec<State> codec = {})
-      : StateTable({StreamId{number}, std::move(name)}, retention, std::move(decode),
-                   std::move(codec)) {}
+      : StateTable({StreamId{number}, std::move(name)}, retention, decode, std::move(codec)) {}
 
   Change Put(std::string key, std::string payload) const {
     return {*this, std::move(key), std::move(payload)};
@@ -324,7 +324,7 @@ class StateTable : public Table<State> {
   Change Remove(std::string key) const { return {*this, std::move(key), "", true}; }
 
  private:
-  StateTable(StreamSpec spec, std::optional<Duration> retention, Decode decode,
+  StateTable(StreamSpec spec, std::optional<Duration> retention, const Decode& decode,
              StateCodec<State> codec)
       : Table<State>(
             {.spec = {.id = spec.id,

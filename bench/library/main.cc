@@ -170,7 +170,7 @@ struct Settings {
   bool Runs(const std::string& part) const { return only.empty() || only == part; }
 };
 
-absl::StatusOr<Settings> ParseFlags(std::vector<std::string> flags) {
+absl::StatusOr<Settings> ParseSettings(std::vector<std::string> flags) {
   Settings settings = {.is_smoke = std::erase(flags, "--smoke") > 0};
   settings.sizes = settings.is_smoke ? kSmokeSizes : Sizes();
   bool chooses_cases = false;
@@ -212,7 +212,7 @@ int Run(const std::vector<std::string>& flags) {
     std::cout << kLibraryUsage;
     return 0;
   }
-  const absl::StatusOr<Settings> settings = ParseFlags(flags);
+  const absl::StatusOr<Settings> settings = ParseSettings(flags);
   if (!settings.ok()) {
     std::cerr << settings.status().message() << "\n\n" << kLibraryUsage;
     return 2;
