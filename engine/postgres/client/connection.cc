@@ -229,8 +229,10 @@ bool Connection::Send(const Step& step) {
   std::vector<int> lengths(count);
   const std::vector<int> formats(count, 1);  // All are binary.
   for (int i = 0; i < count; ++i) {
-    pointers[i] = step.params.values()[i].data();
-    lengths[i] = static_cast<int>(step.params.values()[i].size());
+    if (const std::optional<std::string>& value = step.params.values()[i]) {
+      pointers[i] = value->data();
+      lengths[i] = static_cast<int>(value->size());
+    }
   }
   if (IsPrepared(step.statement)) {
     return PQsendQueryPrepared(raw_, step.statement.name.c_str(), count, pointers.data(),

@@ -74,6 +74,13 @@ Params& Params::Int64(std::int64_t value) {
   return Text(std::move(bytes));
 }
 
+Params Params::NullIf(bool is_null) && {
+  if (is_null) {
+    values_.assign(values_.size(), std::nullopt);
+  }
+  return std::move(*this);
+}
+
 Params& Params::Append(Params more) {
   std::ranges::move(more.values_, std::back_inserter(values_));
   return *this;

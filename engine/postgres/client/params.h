@@ -61,10 +61,13 @@ class Params {
   Params& Array(ArrayParam array) { return Text(std::move(array).Take()); }
   Params& Append(Params more);
 
-  const std::vector<std::string>& values() const { return values_; }
+  // Makes all of them null. A routine spends far less on a null than on an empty array.
+  Params NullIf(bool is_null) &&;
+
+  const std::vector<std::optional<std::string>>& values() const { return values_; }
 
  private:
-  std::vector<std::string> values_;
+  std::vector<std::optional<std::string>> values_;
 };
 
 // Postgres has no unsigned integers.

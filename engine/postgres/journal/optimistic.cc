@@ -138,9 +138,9 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
   // The order is that of halo_append's parameters.
   Params Arguments(const Question& assumed, const Appending& appending, Deadline deadline) const {
     Params params = InsertParams(appending.rows);
-    params.Append(KeepParams(appending.answers));
-    params.Append(FenceJudgeParams(assumed.fences));
-    params.Append(AnswersParams(assumed.answers));
+    params.Append(KeepParams(appending.answers).NullIf(appending.answers.empty()));
+    params.Append(FenceJudgeParams(assumed.fences).NullIf(assumed.fences.empty()));
+    params.Append(AnswersParams(assumed.answers).NullIf(assumed.answers.empty()));
     params.Time(guess_.ends.server_start).Int32(guess_.ends.journal_oid);
     AddExpectedTails(params);
     params.Time(clock_).Time(expires());

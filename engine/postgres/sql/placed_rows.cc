@@ -91,7 +91,7 @@ void AddPlacedRows(const Placing& placing, Params& params) {
   }
 }
 
-void AddPlacedAnswers(const Placing& placing, Params& params) {
+Params PlacedAnswers(const Placing& placing) {
   const std::size_t size = placing.answers.size();
   ArrayParam keys(kByteaOid, size);
   ArrayParam requests(kByteaOid, size);
@@ -103,9 +103,15 @@ void AddPlacedAnswers(const Placing& placing, Params& params) {
     bodies.AddBytes(answer.answer);
     txs.AddInt32(CountedFromView(answer.tx, placing));
   }
+  Params params;
   for (ArrayParam* array : {&keys, &requests, &bodies, &txs}) {
     params.Array(std::move(*array));
   }
+  return std::move(params).NullIf(size == 0);
+}
+
+Params ArrayOrNull(ArrayParam array, bool is_null) {
+  return std::move(Params().Array(std::move(array))).NullIf(is_null);
 }
 
 }  // namespace
@@ -119,16 +125,19 @@ std::int64_t NewCallId() {
 Params PlaceParams(const Placing& placing, std::int64_t call_id) {
   Params params;
   AddPlacedRows(placing, params);
-  AddPlacedAnswers(placing, params);
+  params.Append(PlacedAnswers(placing));
   ArrayParam digests(kInt8Oid, placing.assumed.after.size());
   for (const StreamCursor& cursor : placing.assumed.after) {
     digests.AddInt64(Signed(Raw(cursor.digest)));
   }
   params.Append(CursorParams(placing.assumed.after)).Array(std::move(digests));
-  params.Int64(Signed(Raw(placing.view_tx))).Append(AnswersParams(placing.assumed.answers));
+  params.Int64(Signed(Raw(placing.view_tx)));
+  params.Append(AnswersParams(placing.assumed.answers).NullIf(placing.assumed.answers.empty()));
   const Dependencies& on = placing.dependencies;
-  params.Array(BytesArray(on.read_keys)).Array(BytesArray(on.read_prefixes));
-  params.Array(Int32Array(on.model_streams)).Array(Int32Array(on.read_facts));
+  params.Array(BytesArray(on.read_keys));
+  params.Append(ArrayOrNull(BytesArray(on.read_prefixes), on.read_prefixes.empty()));
+  params.Append(ArrayOrNull(Int32Array(on.model_streams), on.model_streams.empty()));
+  params.Append(ArrayOrNull(Int32Array(on.read_facts), on.model_streams.empty()));
   params.Int64(Signed(on.declarations)).Array(Int32Array(on.changed_facts)).Int64(call_id);
   return params;
 }
