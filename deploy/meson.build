@@ -38,4 +38,4 @@ foreach program : [halo_server, halo, halo_shadow]
 endforeach
 
 alias_target('programs', halo_server, halo, halo_shadow)
-alias_target('installable', from_help, halo_engine_lib)
+alias_target('installable', from_help, halo_engine_lib, disk_libs)

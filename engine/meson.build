@@ -28,13 +28,14 @@ subdir('sqlite')
 subdir('postgres')
 subdir('tables')
 subdir('store')
+subdir('rocksdb')
 subdir('examples')
 
 # halo-engine is the library for other programs. docs/library/embedding.md lists the same headers.
 public_headers = [
   'asio.h', 'audit.h', 'beast.h', 'checkpoint.h', 'flat.h', 'freshness.h', 'health.h',
-  'http_status.h', 'outcome.h', 'past.h', 'read_models.h', 'reader.h', 'record.h', 'store.h',
-  'subscription.h', 'table.h', 'term.h',
+  'http_status.h', 'on_disk.h', 'outcome.h', 'past.h', 'read_models.h', 'reader.h', 'record.h',
+  'store.h', 'subscription.h', 'table.h', 'term.h',
   'base/clock.h', 'base/deadline.h', 'base/log_sink.h', 'base/mutex.h', 'base/payload.h',
   'base/random.h', 'base/status_macros.h',
   'file/file.h', 'postgres/migrate.h', 'postgres/options.h',
@@ -52,6 +53,10 @@ if meson.is_subproject()
   halo_engine_dep = declare_dependency(link_with: halo_engine_lib, include_directories: root_inc,
     dependencies: [engine_needs, threads_dep])
   meson.override_dependency('halo-engine', halo_engine_dep)
+  if rocksdb_dep.found()
+    meson.override_dependency('halo-engine-disk', declare_dependency(
+      link_with: halo_engine_disk_lib, dependencies: [halo_engine_dep, rocksdb_dep]))
+  endif
 else
   install_headers(public_headers, subdir: 'halo/engine', preserve_path: true)
   subdir('package')

@@ -12,12 +12,13 @@
 
 namespace engine::inline libhalo {
 
-// Immutable and cheap to copy. It has no threads, and needs the database only in Open.
+// Immutable and cheap to copy. It needs the database only in Open. Its streams on disk lie in
+// temporary folders, until its last copy is destroyed.
 class PastStore {
  public:
   // Replays a directory or a Postgres up to `point`, while programs may be using it. It writes
-  // nothing. A stream that the store lacks is empty. Of the options, only `postgres`, `clock` and
-  // `stops_only_bad_keys` count.
+  // nothing. A stream that the store lacks is empty. Of the options, only `postgres`, `clock`,
+  // `stops_only_bad_keys` and `on_disk` with its `snapshot_dir` count.
   //
   // Fails as Store::Open does, and with kNotFound if there is no store.
   static absl::StatusOr<PastStore> Open(const std::string& where, std::vector<Stream> streams,
@@ -27,8 +28,8 @@ class PastStore {
   static absl::StatusOr<PastStore> Open(Store& store, const AsOf& point,
                                         std::optional<Duration> timeout = {});
 
-  // These work as those of Store, and never block. They fail with kOutOfRange if they use a table
-  // that was compacted past the point. Reader::now is time().
+  // These work as those of Store, and block only to read a table on disk. They fail with
+  // kOutOfRange if they use a table that was compacted past the point. Reader::now is time().
   [[nodiscard]] absl::Status Read(const ReadFunction& read) const;
   template <class State>
   absl::StatusOr<State> Read(const Table<State>& table, std::string_view key) const {

@@ -1,5 +1,5 @@
 // Indexes and derived tables are further views of one stream. Give them to Store::Open beside that
-// stream. They are in memory, change with it, and can be read in a write, which then depends on
+// stream. They lie where it does, change with it, and can be read in a write, which then depends on
 // them. docs/library/read-models.md is their manual.
 //
 // They have no records, so a program can add or remove one at any start. Only a unique index must
@@ -8,6 +8,7 @@
 
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -45,23 +46,25 @@ template <class State>
 class Index : public Stream {
  public:
   // `keys_of` is a function of `const State&` that returns Keys, or a pointer to such a member.
+  // Only an index on disk uses `version`. With one, other builds reuse its entries, so you must
+  // raise it whenever `keys_of` changes.
   template <class Function>
-  Index(const Table<State>& table, std::string name, Function keys_of)
-      : Index(table, std::move(name), std::move(keys_of), false) {}
+  Index(const Table<State>& table, std::string name, Function keys_of,
+        std::optional<std::uint16_t> version = {})
+      : Index(Define(table, std::move(name), std::move(keys_of), version, false)) {}
 
  protected:
-  template <class Function>
-  Index(const Table<State>& table, std::string name, Function keys_of, bool is_unique)
-      : Stream(Define(table, std::move(name), std::move(keys_of), is_unique)) {}
+  explicit Index(Definition definition) : Stream(std::move(definition)) {}
 
- private:
   template <class Function>
   static Definition Define(const Stream& table, std::string name, Function keys_of,
-                           bool is_unique) {
+                           std::optional<std::uint16_t> version, bool is_unique) {
     Definition definition = DefineModel(table, std::move(name));
     definition.keys_of_state = [keys_of = std::move(keys_of)](const void* state) {
       return Keys::Of(std::invoke(keys_of, *static_cast<const State*>(state)));
     };
+    definition.version = version.value_or(1);
+    definition.reuse_across_builds = version.has_value();
     definition.is_unique = is_unique;
     return definition;
   }
@@ -74,8 +77,10 @@ template <class State>
 class UniqueIndex : public Index<State> {
  public:
   template <class Function>
-  UniqueIndex(const Table<State>& table, std::string name, Function keys_of)
-      : Index<State>(table, std::move(name), std::move(keys_of), true) {}
+  UniqueIndex(const Table<State>& table, std::string name, Function keys_of,
+              std::optional<std::uint16_t> version = {})
+      : Index<State>(
+            Index<State>::Define(table, std::move(name), std::move(keys_of), version, true)) {}
 };
 
 // Whether a write has failed because another row has its key in this unique index.

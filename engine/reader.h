@@ -29,11 +29,14 @@ struct Range {
   std::string after_row = {};
   std::size_t limit = SIZE_MAX;
   bool descending = false;
+  // Each row is valid only during its visit. A long scan of a table on disk needs this, because the
+  // reader otherwise keeps all its rows in memory.
+  bool forgets_rows = false;
 };
 
 // The state of all tables at one transaction. A write depends on everything that it reads here,
-// also on keys that it finds missing. One thread; never blocks. The reader and its pointers are
-// valid until the function that got it returns.
+// also on keys that it finds missing. One thread. It blocks only to read a table on disk. The
+// reader and its pointers are valid until the function that got it returns.
 class Reader {
  public:
   Reader(const Reader&) = delete;

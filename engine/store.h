@@ -41,7 +41,9 @@
 
 namespace engine::inline libhalo {
 
-class StoreCore;  // It is private to Halo.
+// These two are private to Halo.
+class StoreCore;
+struct DiskTables;
 
 struct StoreOptions {
   Duration timeout = std::chrono::seconds(30);  // For each call but Open; at most a day.
@@ -72,6 +74,8 @@ struct StoreOptions {
   // that is the database's. Otherwise it is this one, such as a test's, or else the machine's. It
   // must outlive the store.
   const Clock* clock = nullptr;
+  // The streams whose rows lie in `snapshot_dir`, and not all in memory (engine/on_disk.h).
+  std::shared_ptr<const DiskTables> on_disk = {};
 };
 
 // A point of the past. It includes the writes that were made up to a time, by the store's clock, or
@@ -339,7 +343,8 @@ class Store {
   // the release that no longer declares the index; it does nothing if the store has no such index.
   absl::Status DropUniqueIndex(const Stream& table, const std::string& name);
 
-  // Neither of these blocks or asks the database. Metrics returns Prometheus' text format.
+  // Neither of these asks the database. They block only to name the clashes and refused states of
+  // an index on disk. Metrics returns Prometheus' text format.
   StoreHealth Health() const;
   std::string Metrics() const;
 

@@ -88,7 +88,7 @@ class AuditProjection final : public engine::Projection {
   engine::StreamId stream() const override { return AuditTrail::kStream; }
   std::uint32_t fold_version() const override { return 1; }
   absl::Status Apply(const engine::Record& record) override;
-  absl::Status CheckReplayed() const override { return start_.Check(); }
+  absl::Status CheckReplayed() override { return start_.Check(); }
   std::shared_ptr<const engine::ProjectionImage> Publish() override;
   absl::Status Load(std::string_view part) override;
   void Reset() override;

@@ -18,7 +18,7 @@ build_packages() {
     flatbuffers-compiler "$(boost_package)" prometheus-cpp-dev zlib1g-dev \
     libspdlog-dev libfmt-dev libcli11-dev libgtest-dev libgmock-dev librapidcheck-dev \
     libbenchmark-dev libcurl4-openssl-dev libre2-dev libicu-dev libsqlite3-dev libmimalloc-dev \
-    liblz4-dev
+    liblz4-dev librocksdb-dev
 }
 postgres_packages() { echo postgresql postgresql-client; }
 # Debian 12 has promtool in the server's package; later releases give it one of its own.

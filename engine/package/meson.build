@@ -24,11 +24,15 @@ package_values = {
   'PC_NEEDS': ', '.join(needed_modules),
   'CMAKE_NEEDS': ' '.join(needed_modules).replace(' >= ', '>='),
 }
-foreach name, folder : {
+package_files = {
   'halo-engine.pc': 'pkgconfig',
   'halo-engine-config.cmake': 'cmake/halo-engine',
   'halo-engine-config-version.cmake': 'cmake/halo-engine',
 }
+if rocksdb_dep.found()
+  package_files += {'halo-engine-disk.pc': 'pkgconfig'}
+endif
+foreach name, folder : package_files
   configure_file(input: name + '.in', output: name, configuration: package_values,
     install_dir: library_dir / folder, install_tag: 'devel')
 endforeach

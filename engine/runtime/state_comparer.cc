@@ -120,10 +120,9 @@ void StateComparer::CompareOnce() {
   next_round_ = Deadline::After(kPausePerHashingTime * std::exchange(hashing_time_, {}));
 }
 
-std::optional<std::uint64_t> StateComparer::HashOf(Table& table, const View& view,
-                                                   std::size_t rank) {
+std::optional<std::uint64_t> StateComparer::HashOf(Table& table, const ComparedRow& row) {
   const Duration start = SystemClock().SinceBoot();
-  const absl::StatusOr<std::optional<std::uint64_t>> hash = table.hash(view, rank);
+  const absl::StatusOr<std::optional<std::uint64_t>> hash = row.hash();
   hashing_time_ += SystemClock().SinceBoot() - start;
   if (hash.ok()) {
     return *hash;
@@ -143,10 +142,13 @@ StateComparer::Hashes StateComparer::HashNextRows(Table& table, const View& view
   Hashes hashes{rows, rank};
   const std::size_t end = std::min(rows, rank + 1 + kHashedRows / tables_.size());
   const Duration enough = hashing_time_ + kHashingTime / std::ssize(tables_);
-  for (; rank < end && table.is_comparable && hashing_time_ <= enough; ++rank) {
-    if (const std::optional<std::uint64_t> hash = HashOf(table, view, rank)) {
-      hashes.by_row_id[table.row_id(view, rank)] = *hash;
-    }
+  if (rank < end && table.is_comparable) {
+    table.visit_rows(view, rank, [&](const ComparedRow& row) {
+      if (const std::optional<std::uint64_t> hash = HashOf(table, row)) {
+        hashes.by_row_id[row.id] = *hash;
+      }
+      return ++rank < end && table.is_comparable && hashing_time_ <= enough;
+    });
   }
   return table.is_comparable ? hashes : Hashes();
 }
@@ -161,13 +163,15 @@ bool StateComparer::Differs(Table& table, const View& view, const Hashes& theirs
   const std::uint64_t shift = std::min(growth, kMaxRankShift) + theirs.by_row_id.size();
   const std::uint64_t end = std::min(rows, theirs.first_rank + theirs.by_row_id.size() + shift);
   bool differs = false;
+  std::uint64_t rank = theirs.first_rank - std::min(theirs.first_rank, shift);
   // It goes on after a difference, because a later row may show that the hashes mean nothing.
-  for (std::uint64_t rank = theirs.first_rank - std::min(theirs.first_rank, shift);
-       rank < end && table.is_comparable; ++rank) {
-    const auto same = theirs.by_row_id.find(table.row_id(view, rank));
-    if (same != theirs.by_row_id.end()) {
-      differs |= HashOf(table, view, rank).value_or(same->second) != same->second;
-    }
+  if (rank < end && table.is_comparable) {
+    table.visit_rows(view, rank, [&](const ComparedRow& row) {
+      if (const auto same = theirs.by_row_id.find(row.id); same != theirs.by_row_id.end()) {
+        differs |= HashOf(table, row).value_or(same->second) != same->second;
+      }
+      return ++rank < end && table.is_comparable;
+    });
   }
   return differs && table.is_comparable;
 }

@@ -14,6 +14,8 @@
 #include <string>
 #include <vector>
 
+#include <absl/functional/function_ref.h>
+
 #include "engine/backend/key_value.h"
 #include "engine/base/ticker.h"
 #include "engine/health.h"
@@ -22,16 +24,24 @@
 
 namespace engine::inline libhalo {
 
+// It is valid during its visit.
+struct ComparedRow {
+  // Two rows with the same id have the same key and records, so they must have the same state.
+  std::uint64_t id;
+  // Returns nothing for a row without a state. An error means that equal states of this table may
+  // have different hashes, and ends its comparison.
+  absl::FunctionRef<absl::StatusOr<std::optional<std::uint64_t>>()> hash;
+};
+
 // A table's rows in a healthy view. A row's rank is the number of rows before it.
 struct ComparedTable {
+  using Visit = absl::FunctionRef<bool(const ComparedRow& row)>;
+
   std::string name;
   std::uint64_t id = 0;  // Processes compare the tables that have the same one.
   std::function<std::size_t(const View&)> count_rows;
-  // Two rows with the same id have the same key and records, so they must have the same state.
-  std::function<std::uint64_t(const View&, std::size_t rank)> row_id;
-  // Returns nothing for a row without a state. An error means that equal states of this table may
-  // have different hashes, and ends its comparison.
-  std::function<absl::StatusOr<std::optional<std::uint64_t>>(const View&, std::size_t rank)> hash;
+  // Visits the rows from `rank` on, until `visit` returns false or they cannot be read.
+  std::function<void(const View&, std::size_t rank, Visit visit)> visit_rows;
 };
 
 // Thread-safe. It has a thread of its own, which blocks on the store.
@@ -62,7 +72,7 @@ class StateComparer {
   static HashesByTable Decode(std::string_view bytes);
 
   void CompareOnce();
-  std::optional<std::uint64_t> HashOf(Table& table, const View& view, std::size_t rank);
+  std::optional<std::uint64_t> HashOf(Table& table, const ComparedRow& row);
   Hashes HashNextRows(Table& table, const View& view);
   bool Differs(Table& table, const View& view, const Hashes& theirs);
   void Report(const Table& table, const Roster::Member& other);

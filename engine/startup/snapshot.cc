@@ -173,14 +173,18 @@ absl::StatusOr<SnapshotHeader> LoadUsableStreams(int fd, const std::vector<Stand
     }
     const bool is_compacted = standing->kind == Standing::Kind::kCompacted;
     const std::uint32_t version = ours->image->SavedVersion(ours->fold_version);
-    if (GUARD("snapshot.stream-alone", !is_compacted && saved.fold_version == version)) {
+    const bool is_elsewhere = version == kSavedElsewhere;
+    if (!is_elsewhere &&
+        GUARD("snapshot.stream-alone", !is_compacted && saved.fold_version == version)) {
       RETURN_IF_ERROR(Disagreement(*standing));
       continue;
     }
-    Log(Severity::kInfo, "one stream of a snapshot is replayed",
-        {{"stream", NameInCatalogue(catalogue, stream)},
-         {"why", is_compacted ? "the store was compacted past it"
-                              : "another build or version of its function has saved it"}});
+    if (!is_elsewhere) {
+      Log(Severity::kInfo, "one stream of a snapshot is replayed",
+          {{"stream", NameInCatalogue(catalogue, stream)},
+           {"why", is_compacted ? "the store was compacted past it"
+                                : "another build or version of its function has saved it"}});
+    }
     saved = {.cursor = {.stream = stream},
              .at = {},
              .fold_version = version,

@@ -40,6 +40,18 @@ Timestamp NewestTimeIn(const SnapshotHeader& header) {
   return newest;
 }
 
+// A stream that has resumed from its own files has left out rows too.
+void AddResumedStreams(const View& view, Cursors& unverified) {
+  for (const StreamView& stream : view.streams) {
+    if (GUARD_AGAINST("disk.verified", stream.has_skipped_rows) &&
+        stream.image->SavedVersion(stream.fold_version) == kSavedElsewhere) {
+      std::erase_if(unverified,
+                    [&stream](const StreamCursor& other) { return other.stream == stream.stream; });
+      unverified.push_back({stream.stream, stream.position, stream.digest});
+    }
+  }
+}
+
 // A restore looks like damage to the verifier, but the follower must keep the state that it drops.
 // Returns false if the history is the one at which the follower had counted `changes`.
 bool WasRestored(Journal& journal, Follower& follower, const StreamCursor& saved,
@@ -118,6 +130,7 @@ absl::Status Snapshots::Restore(std::string name, Follower& follower, Journal& j
 
 void Snapshots::Start(Journal& journal) {
   for (Lane& lane : lanes_) {
+    AddResumedStreams(*lane.follower->view(), lane.unverified);
     if (lane.unverified.empty()) {
       continue;
     }

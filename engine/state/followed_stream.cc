@@ -87,6 +87,10 @@ bool FollowedStream::Fold(const Record& record, FloorProof* floor) {
 void FollowedStream::Stop(const absl::Status& why) {
   changed = true;
   rebuilding = Rebuilding::kNo;
+  if (GUARD_AGAINST("disk.no-damage", absl::IsUnavailable(why))) {
+    health = absl::UnavailableError("stream " + name + " waits for a repair: " + MessageOf(why));
+    return Log(Severity::kError, "stream paused", {{"stream", name}, {"reason", MessageOf(why)}});
+  }
   // Below a floor, the damaged row need not be the one after the cursor.
   const Position damaged = DamagedPositionOf(why).value_or(Next(cursor.position));
   health =

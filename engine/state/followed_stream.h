@@ -24,6 +24,7 @@ struct FollowedStream {
   // Folds the row and returns true if it is new. A row that fails a check stops the stream.
   // `floor`, if not null, proves the rows that compaction or a checkpoint has left.
   bool Fold(const Record& record, FloorProof* floor = nullptr);
+  // With kUnavailable, the projection has failed and not the row, and a rebuild may help.
   void Stop(const absl::Status& why);
   // Goes back to the state before the first row.
   void Clear();
@@ -39,7 +40,7 @@ struct FollowedStream {
   std::shared_ptr<const ProjectionImage> image;
   bool changed = true;    // The image is older than the projection.
   bool logs_stop = true;  // It is false if a whole replay would follow, and report the damage.
-  bool needs_all_rows = false;  // The next replay takes no checkpoint.
+  bool needs_all_rows = false;  // The next replay takes no checkpoint, and does not resume.
   bool has_skipped_rows = false;
   bool is_partial = false;
   std::unique_ptr<Projection> backfill;                // It will replace a partial projection.

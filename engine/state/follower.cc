@@ -261,13 +261,15 @@ void Follower::Doubt() {
   origin_.reset();
 }
 
-void Follower::Rebuild(std::span<const StreamId> streams, const absl::Status& why) {
+void Follower::Rebuild(std::span<const StreamId> streams, const absl::Status& why,
+                       Distrusts distrusts) {
   std::function<void()> on_rebuild;
   {
     MutexLock lock(door_);
     Forget(streams, why);
     for (FollowedStream& followed : streams_) {
-      followed.needs_all_rows |= std::ranges::count(streams, followed.cursor.stream) > 0;
+      followed.needs_all_rows |= distrusts == Distrusts::kSkippedRows &&
+                                 std::ranges::count(streams, followed.cursor.stream) > 0;
     }
     on_rebuild = on_rebuild_;
   }

@@ -128,8 +128,10 @@ class Follower {
 
   // Forgets what these streams were folded to, at once, and marks them with kUnavailable and
   // `why`. Streams that are not followed are left out. Whoever runs the follower calls Refold
-  // then (engine/rebuilder.h).
-  void Rebuild(std::span<const StreamId> streams, const absl::Status& why);
+  // then (engine/rebuilder.h). With kOnlyMemory, that may use checkpoints and saved states.
+  enum class Distrusts { kSkippedRows, kOnlyMemory };
+  void Rebuild(std::span<const StreamId> streams, const absl::Status& why,
+               Distrusts distrusts = Distrusts::kSkippedRows);
   // As Rebuild, for streams whose history in the store is another one.
   void RebuildDiverged(std::span<const StreamId> streams);
   // Called after every Rebuild, and every Adopt that rebuilds, without a lock.

@@ -62,6 +62,7 @@ absl::Status Follower::Replay(Journal& journal, std::optional<Tx> through, Deadl
 absl::Status Follower::Refold(Journal& journal, Deadline deadline,
                               const std::atomic<bool>* cancelled) {
   std::vector<std::unique_ptr<Projection>> forgotten;
+  std::vector<bool> needs_all_rows;
   ReplayOptions options{.deadline = deadline, .cancelled = cancelled};
   std::uint64_t rebuilds = 0;
   {
@@ -69,6 +70,7 @@ absl::Status Follower::Refold(Journal& journal, Deadline deadline,
     for (FollowedStream& followed : streams_) {
       if (followed.rebuilding == Rebuilding::kForgotten) {
         forgotten.push_back(std::move(followed.projection));
+        needs_all_rows.push_back(followed.needs_all_rows);
       }
     }
     if (GUARD("checkpoint.not-after-damage",
@@ -80,7 +82,11 @@ absl::Status Follower::Refold(Journal& journal, Deadline deadline,
   if (forgotten.empty()) {
     return absl::OkStatus();
   }
-  StreamLoader loader(FollowedStream::Of(std::move(forgotten)));
+  std::vector<FollowedStream> empty = FollowedStream::Of(std::move(forgotten));
+  for (std::size_t i = 0; i < empty.size(); ++i) {
+    empty[i].needs_all_rows = needs_all_rows[i];
+  }
+  StreamLoader loader(std::move(empty));
   absl::Status status = loader.Replay(journal, options);
   std::vector<FollowedStream> loaded = std::move(loader).TakeStreams();
   if (status.ok()) {
@@ -108,6 +114,7 @@ void Follower::AdoptRefolded(std::vector<FollowedStream> loaded, bool is_whole) 
       theirs.health = ours.health;
       theirs.rebuilding = Rebuilding::kRefolded;
     }
+    theirs.needs_all_rows = false;
     ours = std::move(theirs);
   }
   if (is_whole) {

@@ -11,9 +11,11 @@
 #include <memory>
 #include <string_view>
 
-#include <absl/status/status.h>
+#include <absl/functional/function_ref.h>
+#include <absl/status/statusor.h>
 
 #include "engine/backend/journal.h"
+#include "engine/state/snapshot_header.h"
 
 namespace engine::inline libhalo {
 
@@ -21,6 +23,10 @@ namespace engine::inline libhalo {
 inline constexpr std::size_t kMaxStatePartBytes = kMaxRecordBytes + 4096;
 // Takes the parts of a state, in order; an error ends the saving with it.
 using StatePartSink = std::function<absl::Status(std::string_view part)>;
+
+// The SavedVersion of a stream that keeps its state by itself (Projection::Resume). A snapshot has
+// only its cursor.
+inline constexpr std::uint32_t kSavedElsewhere = 0x7FFF'FFFF;
 
 class Projection;
 
@@ -63,12 +69,19 @@ class Projection {
   // Never judges business rules: writers did, under the lock.
   //
   // Fails with kDataLoss when the payload cannot be decoded or is of an unknown type that may not
-  // be skipped; the state is as before the call then.
+  // be skipped; the state is as before the call then. Fails with kUnavailable when the projection's
+  // own files do.
   virtual absl::Status Apply(const Record& record) = 0;
+
+  // Goes on from a state that the projection has saved by itself, if `is_usable` accepts its
+  // cursor, and otherwise drops that state. Returns where the stream stands. Blocks. Fails as
+  // `is_usable` does, and with kUnavailable. REQUIRES: nothing was applied.
+  using IsUsable = absl::FunctionRef<absl::StatusOr<bool>(const StreamCursor& saved)>;
+  virtual absl::StatusOr<SavedStream> Resume(IsUsable /*is_usable*/) { return SavedStream(); }
 
   // Is asked when a replay has reached the end of the stream. kDataLoss stops the stream: the
   // records were each in order, but together they are not a whole history.
-  virtual absl::Status CheckReplayed() const { return absl::OkStatus(); }
+  virtual absl::Status CheckReplayed() { return absl::OkStatus(); }
 
   // The state as it is now. Costs the same however large the state is.
   virtual std::shared_ptr<const ProjectionImage> Publish() = 0;

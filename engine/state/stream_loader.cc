@@ -17,6 +17,13 @@ std::uint64_t CountRows(Position after, Position end, const Floor& floor) {
          (after < floor.position ? floor.rows : 0);
 }
 
+absl::StatusOr<bool> IsInJournal(Journal& journal, const StreamCursor& cursor, Deadline deadline) {
+  ASSIGN_OR_RETURN(const std::vector<Record> rows,
+                   journal.ReadStream(cursor.stream, cursor.position, 1, deadline));
+  return GUARD("disk.same-history", !rows.empty() && rows.front().position == cursor.position &&
+                                        rows.front().digest == cursor.digest);
+}
+
 }  // namespace
 
 StreamLoader::StreamLoader(std::vector<FollowedStream> streams) {
@@ -44,6 +51,7 @@ StreamLoader::Loading* StreamLoader::Find(StreamId stream) {
 void StreamLoader::Loading::Clear() {
   stream.Clear();
   floor.reset();
+  resumed.reset();
 }
 
 absl::Status StreamLoader::Restore(const SnapshotHeader& header, const Follower::ReadState& read,
@@ -104,12 +112,15 @@ absl::Status StreamLoader::Replay(Journal& journal, const ReplayOptions& options
   if (options.checkpoints && !options.through) {
     FetchCheckpoints(options.checkpoints);
   }
-  absl::Status status = Scan(journal, options);
+  const auto attempt = [&] {
+    RETURN_IF_ERROR(Resume(journal, options.deadline));
+    RETURN_IF_ERROR(Scan(journal, options));
+    RETURN_IF_ERROR(LeaveFloors(!options.through.has_value()));
+    return CheckResumed(journal, options.deadline);
+  };
+  absl::Status status = attempt();
   while (absl::IsAborted(status)) {
-    status = Scan(journal, options);
-  }
-  if (status.ok()) {
-    status = LeaveFloors(!options.through.has_value());
+    status = attempt();
   }
   // A later replay could not finish a proof that this one has begun.
   for (Loading& loading : loading_) {
@@ -122,6 +133,53 @@ absl::Status StreamLoader::Replay(Journal& journal, const ReplayOptions& options
     }
   }
   return status;
+}
+
+absl::Status StreamLoader::Resume(Journal& journal, Deadline deadline) {
+  for (Loading& loading : loading_) {
+    FollowedStream& followed = loading.stream;
+    if (followed.cursor.position != Position::kBeforeFirst || !followed.IsRead()) {
+      continue;
+    }
+    absl::StatusOr<bool> is_usable = false;
+    const absl::StatusOr<SavedStream> saved =
+        followed.projection->Resume([&](const StreamCursor& cursor) {
+          if (GUARD("disk.not-after-damage", !followed.needs_all_rows)) {
+            is_usable = IsInJournal(journal, cursor, deadline);
+          }
+          return is_usable;
+        });
+    RETURN_IF_ERROR(is_usable.status());
+    if (!saved.ok()) {
+      followed.Stop(saved.status());
+    } else if (saved->cursor.position != Position::kBeforeFirst) {
+      followed.cursor = loading.resumed.emplace(saved->cursor);
+      followed.tx = saved->tx;
+      followed.at = saved->at;
+      followed.has_skipped_rows = followed.changed = true;
+      Log(Severity::kInfo, "resumed a table on disk",
+          {{"stream", followed.name}, {"position", Raw(saved->cursor.position)}});
+    }
+  }
+  return absl::OkStatus();
+}
+
+// A saved state may have turned out to be damaged, or the journal may have been replaced since.
+absl::Status StreamLoader::CheckResumed(Journal& journal, Deadline deadline) {
+  bool is_repeated = false;
+  for (Loading& loading : loading_) {
+    if (!loading.resumed) {
+      continue;
+    }
+    ASSIGN_OR_RETURN(const bool is_in_journal, IsInJournal(journal, *loading.resumed, deadline));
+    if (!is_in_journal ||
+        (absl::IsUnavailable(loading.stream.health) && !std::exchange(loading.has_failed, true))) {
+      loading.Clear();
+      loading.stream.health = absl::OkStatus();
+      is_repeated = true;
+    }
+  }
+  return is_repeated ? absl::AbortedError("a stream is being replayed") : absl::OkStatus();
 }
 
 // The rows that checkpoints name and the later ones come from one scan, so they are of one history.

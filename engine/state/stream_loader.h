@@ -48,15 +48,19 @@ class StreamLoader {
     bool logs_stop;  // A stream that has a checkpoint logs nothing, whatever this says.
     std::optional<FloorProof> floor = {};
     std::optional<StreamCheckpoint> checkpoint = {};
+    std::optional<StreamCursor> resumed = {};  // The projection went on from there.
+    bool has_failed = false;                   // Its files have failed once in this replay.
   };
 
   Loading* Find(StreamId stream);
   absl::Status LoadSnapshot(const SnapshotHeader& header, const Follower::ReadState& read);
   void FetchCheckpoints(const Follower::CheckpointSource& source);
-  // These three fail with kAborted after they have cleared streams that must be scanned again.
+  absl::Status Resume(Journal& journal, Deadline deadline);
+  // These four fail with kAborted after they have cleared streams that must be scanned again.
   absl::Status Scan(Journal& journal, const ReplayOptions& options);
   absl::Status MeetFloors(std::span<const StreamTail> tails, const ReplayOptions& options);
   absl::Status EndCheckpoints();
+  absl::Status CheckResumed(Journal& journal, Deadline deadline);
   absl::Status LeaveFloors(bool to_the_end);
 
   std::vector<Loading> loading_;

@@ -8,7 +8,9 @@
 #include "engine/store/call.h"
 #include "engine/store/core.h"
 #include "engine/store/own_streams.h"
-#include "engine/tables/table_projection.h"
+#include "engine/tables/disk/disk_tables.h"
+#include "engine/tables/disk/folder_status.h"
+#include "engine/tables/table_image.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -48,14 +50,15 @@ std::map<std::string, StreamId> StreamsOfLease(const StoreCore& core, const std:
 
 // A checkpoint that belongs to no listed job becomes a job that nobody leads.
 void AddLags(const StoreCore& core, const View& view, std::map<std::string, JobHealth>& jobs) {
-  const TableImage& checkpoints = TableImage::In(view, CheckpointTable());
+  const TableTree::Snapshots& checkpoints =
+      TableImage::In(view, CheckpointTable()).rows_in_memory();
   std::set<std::string> listed;
   for (const auto& [lease, job] : jobs) {
     for (const auto& [key, stream] : StreamsOfLease(core, lease)) {
       listed.insert(key);
     }
   }
-  for (const TableRowPtr& row : checkpoints.rows) {
+  for (const TableRowPtr& row : checkpoints) {
     if (!listed.contains(row->key) && !StreamsOfLease(core, row->key).empty()) {
       jobs.try_emplace(row->key);
     }
@@ -64,7 +67,7 @@ void AddLags(const StoreCore& core, const View& view, std::map<std::string, JobH
     std::uint64_t lag = 0;
     bool is_subscriber = job.lag.has_value();
     for (const auto& [key, stream] : StreamsOfLease(core, lease)) {
-      const TableRow* row = checkpoints.Find(key);
+      const TableRow* row = FindRowIn(checkpoints, key);
       const auto* done =
           static_cast<const Checkpoint*>(row == nullptr ? nullptr : row->state.get());
       const std::uint64_t end = Raw(view.Find(stream)->position);
@@ -80,29 +83,34 @@ void AddStoppedKeys(const TableImage& image, std::vector<StoppedKey>& stopped) {
   for (auto row = image.stopped.begin(); row != shown; ++row) {
     stopped.push_back({image.table->stream.name(), (*row)->key, (*row)->fault});
   }
-  for (std::size_t i = 0; i < image.indexes.size(); ++i) {
-    const IndexTree::Snapshots& entries = image.indexes[i].entries;
-    for (auto entry = entries.begin(); entry != entries.Select(kMaxShown) && !FaultOf(*entry).ok();
-         ++entry) {
-      stopped.push_back({image.table->indexes[i].name(), entry->row->key, FaultOf(*entry)});
+  for (std::size_t i = 0; i < image.index_faults.size(); ++i) {
+    std::size_t left = std::min(image.index_faults[i].refused, kMaxShown);
+    const auto add = [&](const TableRow& row, const absl::Status& why) {
+      stopped.push_back({image.table->indexes[i].name(), row.key, why});
+      return --left > 0;
+    };
+    if (left > 0) {
+      VisitRefusedRows(image.layer, i, add).IgnoreError();
     }
   }
-  for (std::size_t i = 0; i < image.derived.size(); ++i) {
-    if (!image.derived[i].fault.ok()) {
-      stopped.push_back({image.table->derived[i].name(), "", image.derived[i].fault});
+  for (std::size_t i = 0; i < image.derived_faults.size(); ++i) {
+    if (!image.derived_faults[i].ok()) {
+      stopped.push_back({image.table->derived[i].name(), "", image.derived_faults[i]});
     }
   }
 }
 
-void AddClashes(const Stream& index, const IndexImage& image, std::vector<Clash>& clashes) {
-  const auto shown = image.clashes.Select(kMaxShown);
-  for (auto shared = image.clashes.begin(); shared != shown; ++shared) {
-    Clash clash{index.name(), shared->key, {}};
-    for (auto entry = image.entries.LowerBound(IndexProbe{{shared->key}});
-         clash.rows.size() < std::min(shared->rows, kMaxShown); ++entry) {
-      clash.rows.push_back(entry->row->key);
-    }
-    clashes.push_back(std::move(clash));
+// If the disk fails, rows are missing from these lists, and the store is soon not ready.
+void AddClashes(const TableImage& image, std::size_t slot, std::vector<Clash>& clashes) {
+  const SharedKeyTree::Snapshots& all = image.index_faults[slot].clashes;
+  const auto shown = all.Select(kMaxShown);
+  for (auto shared = all.begin(); shared != shown; ++shared) {
+    Clash& clash = clashes.emplace_back(Clash{image.table->indexes[slot].name(), shared->key, {}});
+    const auto add = [&clash](const VisitedRow& entry) {
+      clash.rows.emplace_back(entry.key);
+      return clash.rows.size() < kMaxShown;
+    };
+    image.layer.Walk({true, slot}, shared->key, {}, add).IgnoreError();
   }
 }
 
@@ -147,6 +155,21 @@ void AddWriteMetrics(const Committer::Counters& counters, Samples& metrics) {
   }
 }
 
+void AddDiskMetrics(const FolderStatus& folder, const MetricLabels& labels, Samples& metrics) {
+  metrics.Gauge("halo_disk_file_bytes", "The size of the stream's files after the last flush.",
+                folder.file_bytes.load(), labels);
+  metrics.Gauge("halo_disk_unflushed_bytes", "An estimate of the rows that wait for a flush.",
+                folder.layer_bytes.load(), labels);
+  metrics.Counter("halo_disk_flushes_total", "Flushes of changed rows to the local disk.",
+                  folder.flushes.load(), labels);
+  metrics.Counter("halo_disk_flush_seconds_total", "The time that those flushes have taken.",
+                  folder.flush_seconds.load(), labels);
+  metrics.Counter("halo_disk_reads_total", "Look-ups, counts and pages from the disk or its cache.",
+                  folder.reads.load(), labels);
+  metrics.Counter("halo_disk_faults_total", "Times that the stream's folder has failed.",
+                  folder.faults.load(), labels);
+}
+
 void AddOwnMetrics(StoreCore& core, const StoreHealth& health, Samples& metrics) {
   metrics.Gauge("halo_ready", "Whether this process can read and write.",
                 health.ready.ok() ? 1 : 0);
@@ -159,22 +182,28 @@ void AddOwnMetrics(StoreCore& core, const StoreHealth& health, Samples& metrics)
     const TableImage& image = TableImage::In(*view, stream);
     metrics.Gauge("halo_stopped_keys", "Keys whose record the table's function has refused.",
                   image.stopped.size(), {{"stream", stream.name()}});
-    const auto add_stopped = [&metrics](const Stream& model, const absl::Status& fault) {
+    const auto add_stopped = [&metrics](const Stream& model, bool is_stopped) {
       metrics.Gauge("halo_read_model_stopped", "Whether reads of the index or derived table fail.",
-                    fault.ok() ? 0 : 1, {{"name", model.name()}});
+                    is_stopped ? 1 : 0, {{"name", model.name()}});
     };
-    for (std::size_t i = 0; i < image.derived.size(); ++i) {
-      add_stopped(image.table->derived[i], image.derived[i].fault);
+    for (std::size_t i = 0; i < image.derived_faults.size(); ++i) {
+      add_stopped(image.table->derived[i], !image.derived_faults[i].ok());
     }
-    for (std::size_t i = 0; i < image.indexes.size(); ++i) {
-      add_stopped(image.table->indexes[i], image.stopped.empty()
-                                               ? CheckComplete(image.indexes[i].entries)
-                                               : image.CheckNoneStopped());
-      if (const Stream& index = image.table->indexes[i]; index.definition().is_unique) {
+    for (std::size_t i = 0; i < image.index_faults.size(); ++i) {
+      const Stream& index = image.table->indexes[i];
+      add_stopped(index, !image.stopped.empty() || image.index_faults[i].refused > 0);
+      if (index.definition().is_unique) {
         metrics.Gauge("halo_index_clashes", "Keys of the unique index that several rows have.",
-                      image.indexes[i].clashes.size(), {{"index", index.name()}});
+                      image.index_faults[i].clashes.size(), {{"index", index.name()}});
       }
     }
+    if (image.folder != nullptr) {
+      AddDiskMetrics(*image.folder, {{"stream", stream.name()}}, metrics);
+    }
+  }
+  if (const auto& disk = core.options().on_disk) {
+    metrics.Gauge("halo_disk_cache_bytes", "The memory that the cache of the tables on disk uses.",
+                  disk->cached_bytes());
   }
   for (const JobHealth& job : health.jobs) {
     const MetricLabels labels = {{"lease", job.lease}};
@@ -198,8 +227,8 @@ StoreHealth Store::Health() const {
   for (const Stream& stream : core_->streams()) {
     const TableImage& image = TableImage::In(*view, stream);
     AddStoppedKeys(image, health.stopped_keys);
-    for (std::size_t i = 0; i < image.indexes.size(); ++i) {
-      AddClashes(image.table->indexes[i], image.indexes[i], health.clashes);
+    for (std::size_t i = 0; i < image.index_faults.size(); ++i) {
+      AddClashes(image, i, health.clashes);
     }
   }
   if (const StateComparer* comparer = core_->runtime().state_comparer()) {

@@ -16,7 +16,10 @@ struct StoreInternals {
   // Works as Store::Open, on the backend that `open` returns. That must use `options.clock` too.
   static absl::StatusOr<std::unique_ptr<Store>> Open(const OpenBackend& open,
                                                      std::vector<Stream> streams,
-                                                     const StoreOptions& options = {});
+                                                     StoreOptions options = {});
+  // If it is set, it may change the options of every store that is opened.
+  static inline void (*adjust_options)(const std::vector<Stream>&, StoreOptions&) = nullptr;
+
   static StoreCore& CoreOf(const Store& store) { return *store.core_; }
 };
 

@@ -95,17 +95,18 @@ absl::Status KeyHistory::VisitStateAsOf(const AsOf& point, Visit visit) const {
 }
 
 absl::Status KeyHistory::Walk(std::size_t limit, TakePage take) const {
-  if (row_ == nullptr || limit == 0) {
+  ASSIGN_OR_RETURN(const TableRowPtr row, row_);
+  if (row == nullptr || limit == 0) {
     return absl::OkStatus();
   }
   std::size_t count = 0;
   Record oldest;
-  RETURN_IF_ERROR(WalkFrom({row_->position, row_->digest}, limit, [&](std::vector<Record> page) {
+  RETURN_IF_ERROR(WalkFrom({row->position, row->digest}, limit, [&](std::vector<Record> page) {
     count += page.size();
     oldest = page.back();
     return take(std::move(page));
   }));
-  const bool is_whole = count == std::min<std::uint64_t>(limit, row_->records);
+  const bool is_whole = count == std::min<std::uint64_t>(limit, row->records);
   if (table_.definition().holds_events && !GUARD("library.whole-history", is_whole)) {
     return Damage(oldest, "`previous` does not lead to the key's earlier events");
   }

@@ -19,7 +19,7 @@ class KeyHistory {
       : core_(core),
         table_(table),
         key_(key),
-        row_(TableImage::In(view, table).Find(key)),
+        row_(TableImage::In(view, table).layer.Find(0, key)),
         deadline_(deadline),
         cancelled_(cancelled) {}
 
@@ -43,7 +43,7 @@ class KeyHistory {
   StoreCore& core_;
   const Stream& table_;
   const std::string_view key_;
-  const TableRow* const row_;  // It is null if the key is missing.
+  const absl::StatusOr<TableRowPtr> row_;  // It is null if the key is missing.
   const Deadline deadline_;
   const std::atomic<bool>& cancelled_;
 };

@@ -13,6 +13,7 @@
 #include "engine/store/own_streams.h"
 #include "engine/store/padding.h"
 #include "engine/store/unique_index_writes.h"
+#include "engine/tables/disk/locked_folder.h"
 #include "engine/tables/unique_indexes.h"
 
 namespace engine::inline libhalo {
@@ -73,7 +74,10 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(const std::string& where,
 
 absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& open,
                                                             std::vector<Stream> streams,
-                                                            const StoreOptions& options) {
+                                                            StoreOptions options) {
+  if (adjust_options != nullptr) {
+    adjust_options(streams, options);
+  }
   ASSIGN_OR_RETURN(
       Declarations declared,
       Declarations::Make(std::move(streams), options, {CheckpointTable(), UniqueIndexTable()}));
@@ -99,6 +103,7 @@ absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& o
   RETURN_IF_ERROR(RecordUniqueIndexes(*core, /*includes_dropped=*/true));
   if (Snapshots* snapshots = runtime.snapshots()) {
     RETURN_IF_ERROR(snapshots->RemoveUnused());
+    LockedFolder::RemoveUnlocked(options.snapshot_dir);
   }
   runtime.heartbeat().WaitForFirst(Deadline::After(kFirstHeartbeatTimeout));
   const Retentions retentions = DefaultRetentions(catalogue);

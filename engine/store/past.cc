@@ -7,6 +7,8 @@
 #include "engine/store/fetch.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/padding.h"
+#include "engine/tables/disk/disk_projection.h"
+#include "engine/tables/disk/disk_tables.h"
 #include "engine/tables/table_projection.h"
 #include "engine/tables/user_code.h"
 #include "engine/tables/view_reader.h"
@@ -47,10 +49,12 @@ absl::StatusOr<Reach> ReachOf(Journal& journal, const Stream& stream, const Stre
   return reach;
 }
 
-// Returns the stream as of `point`. Its health is kOutOfRange if it was compacted past that.
+// Returns the stream as of `point`. Its health is kOutOfRange if it was compacted past that. The
+// projection of a stream on disk must outlive the result.
 absl::StatusOr<StreamView> ReplayUntil(Journal& journal, const std::vector<StreamTail>& tails,
-                                       const Stream& stream, std::unique_ptr<Projection> projection,
-                                       const AsOf& point, ReplayOptions options) {
+                                       const Stream& stream,
+                                       std::unique_ptr<Projection>& projection, const AsOf& point,
+                                       ReplayOptions options) {
   StreamView empty;
   empty.stream = stream.id();
   empty.image = projection->Publish();
@@ -69,34 +73,16 @@ absl::StatusOr<StreamView> ReplayUntil(Journal& journal, const std::vector<Strea
     return empty;
   }
   RETURN_IF_ERROR(replayed);
-  const FollowedStream loaded = std::move(std::move(loader).TakeStreams().front());
+  FollowedStream loaded = std::move(std::move(loader).TakeStreams().front());
   RETURN_IF_ERROR(loaded.health);
+  projection = std::move(loaded.projection);
   return StreamView{.stream = stream.id(),
                     .position = loaded.cursor.position,
                     .digest = loaded.cursor.digest,
                     .tx = reach.last.tx,
                     .at = reach.last.at,
                     .health = absl::OkStatus(),
-                    .image = loaded.projection->Publish()};
-}
-
-absl::StatusOr<View> ReplayAllUntil(Journal& journal, const Declarations& declared,
-                                    const AsOf& point, const ReplayOptions& options) {
-  // The tails are of one moment. So the streams fit together, even if the point lies after it.
-  ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(options.deadline));
-  View view;
-  for (const TableSpecPtr& table : declared.tables()) {
-    if (Raw(table->stream.id()) >= kFirstOwnStream) {
-      continue;
-    }
-    ASSIGN_OR_RETURN(StreamView stream, ReplayUntil(journal, tails, table->stream,
-                                                    MakeTableProjection(table), point, options));
-    view.tx = std::max(view.tx, stream.tx);
-    view.at = std::max(view.at, stream.at);
-    view.streams.push_back(std::move(stream));
-  }
-  std::ranges::sort(view.streams, {}, &StreamView::stream);
-  return view;
+                    .image = projection->Publish()};
 }
 
 absl::Status ReplayInTurn(
@@ -147,10 +133,10 @@ absl::StatusOr<std::vector<Record>> FindPastRecord(StoreCore& core, const Stream
   std::vector<Record> newest;
   const auto replay = [&](Journal& journal, const ReplayOptions& options) -> absl::Status {
     ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(deadline));
-    ASSIGN_OR_RETURN(
-        const StreamView replayed,
-        ReplayUntil(journal, tails, table, std::make_unique<NewestRecord>(table.id(), key, newest),
-                    point, options));
+    std::unique_ptr<Projection> projection =
+        std::make_unique<NewestRecord>(table.id(), key, newest);
+    ASSIGN_OR_RETURN(const StreamView replayed,
+                     ReplayUntil(journal, tails, table, projection, point, options));
     return replayed.health;
   };
   RETURN_IF_ERROR(ReplayInTurn(core, deadline, cancelled, replay));
@@ -190,11 +176,30 @@ AsOf AsOf::At(Timestamp now) const {
 
 struct PastStore::Replayed {
   absl::Status Replay(const AsOf& point, Journal& journal, const ReplayOptions& options) {
-    ASSIGN_OR_RETURN(view, ReplayAllUntil(journal, declared, point, options));
+    // The tails are of one moment. So the streams fit together, even if the point lies after it.
+    ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(options.deadline));
+    view = {};
+    projections.clear();
+    for (const TableSpecPtr& table : declared.tables()) {
+      if (Raw(table->stream.id()) >= kFirstOwnStream) {
+        continue;
+      }
+      projections.push_back(table->disk == nullptr
+                                ? std::make_unique<TableProjection>(TableImage(table, 0))
+                                : MakeDiskProjection(table, 0, LockedFolder::Temporary(directory)));
+      ASSIGN_OR_RETURN(StreamView stream, ReplayUntil(journal, tails, table->stream,
+                                                      projections.back(), point, options));
+      view.tx = std::max(view.tx, stream.tx);
+      view.at = std::max(view.at, stream.at);
+      view.streams.push_back(std::move(stream));
+    }
+    std::ranges::sort(view.streams, {}, &StreamView::stream);
     return absl::OkStatus();
   }
 
   Declarations declared;
+  std::string directory;  // The streams on disk get temporary folders there.
+  Projections projections = {};
   View view = {};
 };
 
@@ -202,9 +207,13 @@ absl::StatusOr<PastStore> PastStore::Open(const std::string& where, std::vector<
                                           const AsOf& point, const StoreOptions& options) {
   ASSIGN_OR_RETURN(
       Declarations declared,
-      Declarations::Make(std::move(streams), {.stops_only_bad_keys = options.stops_only_bad_keys}));
+      Declarations::Make(std::move(streams),
+                         {.snapshot_dir = options.on_disk == nullptr ? "" : options.snapshot_dir,
+                          .stops_only_bad_keys = options.stops_only_bad_keys,
+                          .on_disk = options.on_disk}));
   ASSIGN_OR_RETURN(const auto engine, OpenBackendForReading(where, declared.catalogue(), options));
-  const auto replayed = std::make_shared<Replayed>(Replayed{std::move(declared)});
+  const auto replayed =
+      std::make_shared<Replayed>(Replayed{std::move(declared), DirectoryOfFolders(options)});
   // A backend in this process leaves the clock out.
   ASSIGN_OR_RETURN(const News news, engine->journal().ReadAfter({}, Deadline::Infinite()));
   const Timestamp now =
@@ -220,7 +229,8 @@ absl::StatusOr<PastStore> PastStore::Open(Store& store, const AsOf& point,
   RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kReads));
   RETURN_IF_ERROR(CheckTimeout(timeout));
   StoreCore& core = *store.core_;
-  const auto replayed = std::make_shared<Replayed>(Replayed{core.declared()});
+  const auto replayed =
+      std::make_shared<Replayed>(Replayed{core.declared(), DirectoryOfFolders(core.options())});
   const Deadline deadline = core.NewDeadline(timeout);
   RETURN_IF_ERROR(FetchAndRead(core, deadline, [&](const View& /*present*/, const auto& has_ended) {
     return ReplayInTurn(core, deadline, has_ended,

@@ -6,6 +6,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/store/core.h"
 #include "engine/store/own_streams.h"
+#include "engine/tables/disk/folder_status.h"
 #include "engine/tables/table_image.h"
 #include "engine/tables/unique_indexes.h"
 #include "engine/tables/user_code.h"
@@ -25,7 +26,7 @@ Repairer::Repairer(StoreCore& core)
       streams_(core.streams()),
       history_at_start_(runtime_.history_changes()),
       ticker_("store-repair", kRepairInterval, [this] {
-        RebuildAfterLackOfMemory();
+        RebuildAfterLocalFaults();
         RemovePurgedSnapshots();
         RestoreUniqueIndexes();
       }) {}
@@ -38,13 +39,17 @@ void Repairer::RestoreUniqueIndexes() {
   }
 }
 
-void Repairer::RebuildAfterLackOfMemory() {
+void Repairer::RebuildAfterLocalFaults() {
   const ViewPtr view = runtime_.main().Last();
   for (const Stream& stream : streams_) {
     const StreamView& state = *view->Find(stream.id());
-    const absl::Status& failure = TableImage::In(*view, stream).failure;
-    if (IsOutOfMemory(failure) && !absl::IsUnavailable(state.health)) {
-      runtime_.main().follower().Rebuild({&state.stream, 1}, failure);
+    const TableImage& image = TableImage::In(*view, stream);
+    const absl::Status of_disk = image.folder == nullptr ? absl::OkStatus() : image.folder->fault();
+    const bool has_disk_fault = GUARD_AGAINST("disk.heals", IsDiskFault(of_disk));
+    if (state.rebuilding == Rebuilding::kNo && (has_disk_fault || IsOutOfMemory(image.failure))) {
+      runtime_.main().follower().Rebuild({&state.stream, 1},
+                                         has_disk_fault ? of_disk : image.failure,
+                                         Follower::Distrusts::kOnlyMemory);
     }
   }
 }

@@ -1,6 +1,6 @@
-// Repairer has a table rebuilt that has stopped because its function ran out of memory. It removes
-// the snapshots that still have what a purge or compaction has removed. After a restore, it records
-// the unique indexes again.
+// Repairer has a table rebuilt that has stopped because memory ran out or its local disk failed. It
+// removes the snapshots that still have what a purge or compaction has removed. After a restore, it
+// records the unique indexes again.
 
 #pragma once
 
@@ -21,7 +21,7 @@ class Repairer {
   // After a restore, a transaction can have the number of a lost one. Its time tells them apart.
   using Moment = std::pair<Tx, Timestamp>;
 
-  void RebuildAfterLackOfMemory();
+  void RebuildAfterLocalFaults();
   absl::Status ReadFloors();
   void RemovePurgedSnapshots();
   void RestoreUniqueIndexes();

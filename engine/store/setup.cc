@@ -10,49 +10,49 @@
 #include "engine/store/core.h"
 #include "engine/store/own_streams.h"
 #include "engine/tables/dependencies.h"
+#include "engine/tables/disk/disk_projection.h"
+#include "engine/tables/disk/disk_tables.h"
 #include "engine/tables/table_projection.h"
 
 namespace engine::inline libhalo {
 namespace {
 
-// `table` is the stream itself, or its derived table in `slot`.
-ComparedTable ComparedTableOf(const Stream& table, std::optional<std::size_t> slot) {
-  const auto rows = [table, slot](const View& view) -> const TableTree::Snapshots& {
-    const TableImage& image = TableImage::In(view, table);
-    return slot ? image.derived[*slot].rows : image.rows;
+void VisitComparedRows(const Stream& table, std::size_t slot, const View& view, std::size_t rank,
+                       ComparedTable::Visit visit) {
+  const Layer& layer = TableImage::In(view, table).layer;
+  Landmark start = layer.LandmarkBefore(slot, rank);
+  const auto visit_row = [&](const VisitedRow& found) {
+    if (start.rank++ < rank) {
+      return true;
+    }
+    const TableRowPtr row = found.Load().value_or(nullptr);
+    const auto hash = [&]() -> absl::StatusOr<std::optional<std::uint64_t>> {
+      if (!row->fault.ok()) {
+        return std::nullopt;
+      }
+      return HashState(table, *row);
+    };
+    return row != nullptr && visit({Checksum64(ToHex(Raw(row->digest)) + row->key), hash});
   };
-  return {.name = table.name(),
-          .id = Checksum64(absl::StrFormat("%d %s %d", Raw(table.id()), table.name(),
-                                           table.definition().version)),
-          .count_rows =
-              [table, slot, rows](const View& view) {
-                const bool is_stopped =
-                    slot && !TableImage::In(view, table).derived[*slot].fault.ok();
-                return is_stopped ? 0 : rows(view).size();
-              },
-          .row_id =
-              [rows](const View& view, std::size_t rank) {
-                const TableRow& row = **rows(view).Select(rank);
-                return Checksum64(ToHex(Raw(row.digest)) + row.key);
-              },
-          .hash = [table, rows](const View& view,
-                                std::size_t rank) -> absl::StatusOr<std::optional<std::uint64_t>> {
-            const TableRow& row = **rows(view).Select(rank);
-            if (!row.fault.ok()) {
-              return std::nullopt;
-            }
-            return HashState(table, row);
-          }};
+  layer.Walk({.slot = slot}, {}, {.from = start.key, .forgets_rows = true}, visit_row)
+      .IgnoreError();
 }
 
-void AddComparedTables(const TableSpec& table, std::vector<ComparedTable>& compared) {
-  if (table.stream.definition().save && Raw(table.stream.id()) < kFirstOwnStream) {
-    compared.push_back(ComparedTableOf(table.stream, std::nullopt));
-  }
-  for (std::size_t slot = 0; slot < table.derived.size(); ++slot) {
-    if (table.derived[slot].definition().save) {
-      compared.push_back(ComparedTableOf(table.derived[slot], slot));
+void AddComparedTables(const TableSpec& spec, std::vector<ComparedTable>& compared) {
+  for (std::size_t slot = 0; slot <= spec.derived.size(); ++slot) {
+    const Stream& table = spec.TableIn(slot);
+    if (!table.definition().save || Raw(table.id()) >= kFirstOwnStream) {
+      continue;
     }
+    const auto count_rows = [table, slot](const View& view) {
+      const TableImage& image = TableImage::In(view, table);
+      const bool is_stopped = slot > 0 && !image.derived_faults[slot - 1].ok();
+      return is_stopped ? 0 : image.layer.Count({.slot = slot}, {}, "").value_or(0);
+    };
+    compared.push_back({table.name(),
+                        Checksum64(absl::StrFormat("%d %s %d", Raw(table.id()), table.name(),
+                                                   table.definition().version)),
+                        count_rows, std::bind_front(VisitComparedRows, table, slot)});
   }
 }
 
@@ -71,7 +71,12 @@ RuntimeSetup StoreCore::MakeSetup() {
   const std::uint64_t build = options_.snapshot_dir.empty() ? 0 : BuildId();
   for (const TableSpecPtr& table : declared_.tables()) {
     const Stream& stream = table->stream;
-    setup.main.push_back(MakeTableProjection(table, build));
+    if (table->disk == nullptr) {
+      setup.main.push_back(std::make_unique<TableProjection>(TableImage(table, build)));
+    } else {
+      setup.main.push_back(MakeDiskProjection(
+          table, build, LockedFolder::Of(DirectoryOfFolders(options_), stream.id())));
+    }
     AddComparedTables(*table, setup.compared);
     if (stream.definition().spec.keyed && !stream.definition().holds_events) {
       setup.checkpointed.push_back(stream.id());

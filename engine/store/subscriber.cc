@@ -316,10 +316,10 @@ absl::StatusOr<std::vector<std::string>> UnknownKeysOf(StoreCore& core,
                                                        const StoredCheckpoint& stored) {
   const Deadline deadline = core.NewDeadline();
   ASSIGN_OR_RETURN(const Fetched latest, FetchAndWait(core, {core.runtime().main(), deadline}));
-  const TableImage& checkpoints = TableImage::In(*latest.view, CheckpointTable());
+  const auto& checkpoints = TableImage::In(*latest.view, CheckpointTable()).rows_in_memory();
   std::vector<std::string> unknown;
   for (const std::string& key : stored.Keys()) {
-    if (checkpoints.Find(key) != nullptr || core.jobs().WasStarted(key)) {
+    if (FindRowIn(checkpoints, key) != nullptr || core.jobs().WasStarted(key)) {
       continue;
     }
     ASSIGN_OR_RETURN(const std::optional<Entry> mark,

@@ -6,6 +6,7 @@
 #include "engine/base/status_message.h"
 #include "engine/store/call.h"
 #include "engine/store/retry_key.h"
+#include "engine/tables/disk/disk_store.h"
 #include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
@@ -83,6 +84,10 @@ class WriteCall final : public Call {
     ViewReader state(core_.declared(), context);
     health_ = CheckHealthy(context.view);
     refusal_ = health_.ok() ? steps_.decide(state, result) : health_;
+    // A failed read of the local disk is no refusal, so the write waits for the repair.
+    if (GUARD_AGAINST("disk.no-refusal", IsDiskFault(refusal_))) {
+      health_ = refusal_;
+    }
     seen_ = context.view.tx;
     Proposal proposal = refusal_.ok() ? Proposal{state.TakeRecords(), audit_} : Proposal();
     proposal.shares_commit = true;

@@ -8,12 +8,14 @@
 
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
+#include "engine/tables/disk/disk_tables.h"
 #include "engine/tables/reserved.h"
 
 namespace engine::inline libhalo {
 namespace {
 
 constexpr std::size_t kMaxStreamNameBytes = 64;
+constexpr std::size_t kLeastDiskMemory = std::size_t{1} << 20;
 
 bool IsSame(const Stream& a, const Stream& b) {
   return &a.definition() == &b.definition();
@@ -61,6 +63,45 @@ const char* FaultOf(const Stream::Definition& stream, const std::vector<Stream>&
   return stream.source == nullptr ? nullptr : FaultOfSource(stream, declared);
 }
 
+// A stream on disk takes its indexes and derived tables with it.
+const char* FaultOnDisk(const Stream& named, const std::vector<Stream>& declared) {
+  if (std::ranges::none_of(declared, std::bind_front(IsSame, std::cref(named)))) {
+    return "it is not among the streams; use that object or a copy of it";
+  }
+  if (named.definition().source != nullptr) {
+    return "an index or a derived table lies where its source does, so name the source";
+  }
+  return named.definition().holds_events
+             ? nullptr
+             : "a StateTable stays in memory, because a purge could not erase its rows";
+}
+
+absl::Status CheckOnDisk(const std::vector<Stream>& declared, const StoreOptions& options) {
+  if (options.on_disk == nullptr) {
+    return absl::OkStatus();
+  }
+  if (DirectoryOfFolders(options).empty()) {
+    return absl::InvalidArgumentError("on_disk needs snapshot_dir, where its tables will lie");
+  }
+  if (options.on_disk->memory < kLeastDiskMemory) {
+    return absl::InvalidArgumentError("the memory of on_disk is in bytes, and at least 1 MiB");
+  }
+  for (const Stream& named : options.on_disk->streams) {
+    if (const char* fault = FaultOnDisk(named, declared)) {
+      return absl::InvalidArgumentError(
+          absl::StrFormat("on_disk names \"%s\": %s", named.name(), fault));
+    }
+  }
+  return absl::OkStatus();
+}
+
+std::shared_ptr<const DiskTables> DiskOf(const Stream& stream, const StoreOptions& options) {
+  const bool is_named =
+      options.on_disk != nullptr &&
+      std::ranges::any_of(options.on_disk->streams, std::bind_front(IsSame, std::cref(stream)));
+  return is_named ? options.on_disk : nullptr;
+}
+
 absl::Status CheckDeclared(const std::vector<Stream>& declared, const StoreOptions& options) {
   if (declared.empty()) {
     return absl::InvalidArgumentError("a store needs at least one stream");
@@ -90,6 +131,7 @@ absl::Status CheckDeclared(const std::vector<Stream>& declared, const StoreOptio
 absl::StatusOr<Declarations> Declarations::Make(std::vector<Stream> declared,
                                                 const StoreOptions& options,
                                                 const std::vector<Stream>& own) {
+  RETURN_IF_ERROR(CheckOnDisk(declared, options));
   RETURN_IF_ERROR(CheckDeclared(declared, options));
   declared.insert(declared.end(), own.begin(), own.end());
   Declarations made;
@@ -103,7 +145,8 @@ absl::StatusOr<Declarations> Declarations::Make(std::vector<Stream> declared,
     if (stream.definition().source != nullptr) {
       continue;
     }
-    const auto table = std::make_shared<TableSpec>(TableSpec{stream, options.stops_only_bad_keys});
+    const auto table = std::make_shared<TableSpec>(
+        TableSpec{stream, options.stops_only_bad_keys, DiskOf(stream, options)});
     made.streams_.push_back(stream);
     made.tables_.push_back(table);
     place(stream, Place::Kind::kStream, table, 0);

@@ -12,8 +12,12 @@ namespace engine::inline libhalo {
 
 // A stream with all that is folded from it.
 struct TableSpec {
+  // The stream's own table has the slot 0, and the derived tables follow.
+  const Stream& TableIn(std::size_t slot) const { return slot == 0 ? stream : derived[slot - 1]; }
+
   Stream stream;
   bool stops_only_bad_keys = false;
+  std::shared_ptr<const DiskTables> disk = {};  // It is null for a stream in memory.
   std::vector<Stream> indexes = {};
   std::vector<Stream> derived = {};
 };

@@ -27,7 +27,7 @@ class EntryHead {
   std::array<char, kBytes> bytes_ = {};
 };
 
-// It points into a row that the same image has, so copying a node touches no row.
+// It points into a row that the same layer has, so copying a node touches no row.
 struct IndexEntry {
   IndexEntry() = default;
   IndexEntry(const std::string& own_key, const TableRow& of)
@@ -69,47 +69,5 @@ struct IndexOrder {
   bool operator()(const IndexProbe& a, const IndexEntry& b) const { return a.Compare(b) > 0; }
 };
 using IndexTree = PersistentTree<IndexEntry, IndexOrder, 16>;
-
-// A key of a unique index that several rows have.
-struct SharedKey {
-  std::string key;
-  std::size_t rows;
-};
-struct SharedKeyOrder {
-  bool operator()(const SharedKey& a, const SharedKey& b) const { return a.key < b.key; }
-};
-using SharedKeyTree = PersistentTree<SharedKey, SharedKeyOrder, 16>;
-
-// Returns kDataLoss for the entry of a row whose state the index has refused, and otherwise Ok.
-absl::Status FaultOf(const IndexEntry& entry);
-// Fails if there is such an entry, because its row could belong anywhere.
-absl::Status CheckComplete(const IndexTree::Snapshots& entries);
-
-struct IndexImage {
-  IndexTree::Snapshots entries;
-  SharedKeyTree::Snapshots clashes;
-};
-
-// One thread.
-class IndexBuilder {
- public:
-  // It goes on from `image`, which is of the index `slot` of `table`.
-  IndexBuilder(const TableSpec& table, std::size_t slot, const IndexImage& image);
-
-  // Puts the entries of `after` in the place of those of `before`. Either may be null. The caller
-  // keeps `before` alive during the call, and `after` for as long as its entries are used.
-  void Replace(const TableRow* before, const TableRow* after);
-
-  IndexImage Snapshot() { return {entries_.Snapshot(), clashes_.Snapshot()}; }
-
- private:
-  // `change` is 1 before a row gets the key, and -1 when one has lost it.
-  void CountClash(const std::string& key, int change);
-
-  const std::size_t slot_;
-  const bool is_unique_;
-  IndexTree entries_;
-  SharedKeyTree clashes_;
-};
 
 }  // namespace engine::inline libhalo

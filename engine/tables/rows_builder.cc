@@ -4,9 +4,10 @@
 
 namespace engine::inline libhalo {
 
-void RowsBuilder::ContinueFrom(const TableTree::Snapshots& rows) {
+void RowsBuilder::ContinueFrom(const LayerPart<TableTree>& rows) {
   changed_.clear();
-  tree_.ContinueFrom(rows);
+  tree_.ContinueFrom(rows.own);
+  hidden_.ContinueFrom(rows.hidden);
 }
 
 const TableRow* RowsBuilder::Find(std::string_view key) const {
@@ -30,8 +31,14 @@ void RowsBuilder::Erase(std::string_view key) {
   changed_.erase(key);
 }
 
+void RowsBuilder::Hide(const TableRow& lower) {
+  auto copy = std::make_shared<TableRow>(lower);
+  copy->state = nullptr;
+  hidden_.Insert(std::move(copy));
+}
+
 // Keys that enter the tree in order fill its nodes.
-TableTree::Snapshots RowsBuilder::Snapshot() {
+LayerPart<TableTree> RowsBuilder::Snapshot() {
   std::vector<TableRowPtr> rows;
   rows.reserve(changed_.size());
   for (const Changed& changed : changed_) {
@@ -45,7 +52,7 @@ TableTree::Snapshots RowsBuilder::Snapshot() {
     }
     tree_.Insert(std::move(row));
   }
-  return tree_.Snapshot();
+  return {tree_.Snapshot(), hidden_.Snapshot()};
 }
 
 }  // namespace engine::inline libhalo

@@ -1,4 +1,4 @@
-// RowsBuilder keeps the rows of a table while records are folded into them.
+// RowsBuilder keeps the rows of a table in the uppermost layer, while records are folded into them.
 //
 // Nobody sees the rows between two snapshots. So changed rows wait in a hash table, and each enters
 // the tree and the indexes once, however many records a replay folds into it.
@@ -7,7 +7,7 @@
 
 #include <absl/container/flat_hash_set.h>
 
-#include "engine/tables/table_row.h"
+#include "engine/tables/layer.h"
 
 namespace engine::inline libhalo {
 
@@ -19,14 +19,18 @@ class RowsBuilder {
 
   // `observer` is told of each change of the tree.
   void SetObserver(Observer observer) { observer_ = std::move(observer); }
-  void ContinueFrom(const TableTree::Snapshots& rows);
+  void ContinueFrom(const LayerPart<TableTree>& rows);
 
   // Returns the key's row, or null. It stays until the key is put or erased.
   const TableRow* Find(std::string_view key) const;
   void Put(TableRowPtr row);
   void Erase(std::string_view key);
 
-  TableTree::Snapshots Snapshot();
+  // Keeps a copy of a row that lies below, without its state.
+  void Hide(const TableRow& lower);
+  const TableRow* FindHidden(std::string_view key) const { return FindRowIn(hidden_, key); }
+
+  LayerPart<TableTree> Snapshot();
 
  private:
   struct KeyHash {
@@ -51,6 +55,7 @@ class RowsBuilder {
 
   Observer observer_;
   TableTree tree_;
+  TableTree hidden_;
   absl::flat_hash_set<Changed, KeyHash, SameKey> changed_;
 };
 

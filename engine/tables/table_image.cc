@@ -6,7 +6,6 @@
 #include "engine/base/checksum.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
-#include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -30,34 +29,19 @@ absl::Status SaveInPieces(std::string_view row, const StatePartSink& sink) {
   return sink(PieceMark());
 }
 
-// The error names the record, because a key may be personal data.
-absl::StatusOr<std::string> SaveState(const Stream& table, const TableRow& row) {
-  const Stream::Definition& codec = table.definition();
-  std::string bytes;
-  const absl::Status saved = RunUserCode(AllowedCalls::kNone, [&]() -> absl::Status {
-    bytes = codec.save(row.state.get());
-    ASSIGN_OR_RETURN(const Stream::Definition::State loaded, codec.load(bytes));
-    return GUARD("library.saved-state", codec.equal(row.state.get(), loaded.get()))
-               ? absl::OkStatus()
-               : absl::InternalError("it loads as another state; mend the StateCodec");
-  });
-  if (!saved.ok()) {
-    return absl::InvalidArgumentError(absl::StrFormat(
-        "the state after record %d in %s: %s", Raw(row.position), table.name(), MessageOf(saved)));
-  }
-  return bytes;
-}
-
 absl::Status SaveRows(const Stream& table, const TableTree::Snapshots& rows,
                       const StatePartSink& sink) {
   for (const TableRowPtr& row : rows) {
-    ASSIGN_OR_RETURN(const std::string state, SaveState(table, *row));
+    const absl::StatusOr<std::string> state = SaveState(table, *row);
+    if (!state.ok()) {
+      return UnsavedStateError(table, *row, state.status());
+    }
     std::string part;
     AppendU64(Raw(row->position), part);
     AppendU64(Raw(row->digest), part);
     AppendU64(row->records, part);
     AppendU64(row->key.size(), part);
-    part.append(row->key).append(state);
+    part.append(row->key).append(*state);
     RETURN_IF_ERROR(part.size() <= kMaxRecordBytes ? sink(part) : SaveInPieces(part, sink));
   }
   return absl::OkStatus();
@@ -74,19 +58,25 @@ const TableImage& TableImage::In(const View& view, const Stream& stream) {
 }
 
 absl::Status TableImage::Save(const StatePartSink& sink) const {
+  if (table->disk != nullptr) {
+    return absl::OkStatus();
+  }
   RETURN_IF_ERROR(failure);
   RETURN_IF_ERROR(CheckNoneStopped());
-  RETURN_IF_ERROR(SaveRows(table->stream, rows, sink));
-  for (std::size_t i = 0; i < derived.size(); ++i) {
-    RETURN_IF_ERROR(derived[i].fault);
+  RETURN_IF_ERROR(SaveRows(table->stream, rows_in_memory(), sink));
+  for (std::size_t i = 0; i < table->derived.size(); ++i) {
+    RETURN_IF_ERROR(derived_faults[i]);
     RETURN_IF_ERROR(sink(HeadingOf(table->derived[i])));
-    RETURN_IF_ERROR(SaveRows(table->derived[i], derived[i].rows, sink));
+    RETURN_IF_ERROR(SaveRows(table->derived[i], layer.tables[1 + i].own, sink));
   }
   return absl::OkStatus();
 }
 
 // The highest bit sets such a version apart from every fold version.
 std::uint32_t TableImage::SavedVersion(std::uint32_t fold_version) const {
+  if (table->disk != nullptr) {
+    return kSavedElsewhere;
+  }
   if (GUARD("library.own-build", !BelongsToOneBuild(table->stream) &&
                                      std::ranges::none_of(table->derived, BelongsToOneBuild))) {
     return fold_version;
@@ -95,6 +85,19 @@ std::uint32_t TableImage::SavedVersion(std::uint32_t fold_version) const {
   AppendU64(build, both);
   AppendU32(fold_version, both);
   return static_cast<std::uint32_t>(Checksum64(both)) | 1U << 31;
+}
+
+absl::Status VisitRefusedRows(
+    const RowSource& rows, std::size_t slot,
+    absl::FunctionRef<bool(const TableRow& row, const absl::Status& why)> visit) {
+  absl::StatusOr<TableRowPtr> row = TableRowPtr();
+  RETURN_IF_ERROR(rows.Walk({true, slot}, "", {}, [&](const VisitedRow& entry) {
+    row = entry.Load();
+    return row.ok() && visit(**row, absl::DataLossError(absl::StrFormat(
+                                        "an index refuses the state after record %d: %s",
+                                        Raw((*row)->position), MessageOf((*row)->index_fault))));
+  }));
+  return row.status();
 }
 
 std::string HeadingOf(const Stream& derived) {
@@ -121,13 +124,11 @@ absl::StatusOr<TableRow> LoadRow(const Stream& table, std::string_view part) {
                Position{ReadU64(part)}, Digest{ReadU64(part.substr(8))}, ReadU64(part.substr(16)),
                nullptr};
   part.remove_prefix(kSavedRowHeadBytes + row.key.size());
-  const absl::Status loaded = RunUserCode(AllowedCalls::kNone, [&]() -> absl::Status {
-    ASSIGN_OR_RETURN(row.state, table.definition().load(part));
-    return absl::OkStatus();
-  });
-  if (!loaded.ok()) {
-    return absl::DataLossError(MessageOf(loaded));
+  absl::StatusOr<Stream::Definition::State> state = LoadState(table, part);
+  if (!state.ok()) {
+    return absl::DataLossError(MessageOf(state.status()));
   }
+  row.state = *std::move(state);
   return row;
 }
 

@@ -4,15 +4,11 @@
 #pragma once
 
 #include "engine/state/view.h"
-#include "engine/tables/index_tree.h"
+#include "engine/tables/index_builder.h"
 
 namespace engine::inline libhalo {
 
-struct DerivedImage {
-  TableTree::Snapshots rows;
-  // If this is an error, the rows are wrong, and one may have lost its state.
-  absl::Status fault;
-};
+class FolderStatus;
 
 struct TableImage final : ProjectionImage {
   // REQUIRES: MakeTableProjection made the stream's projection.
@@ -21,10 +17,12 @@ struct TableImage final : ProjectionImage {
   TableImage(TableSpecPtr of, std::uint64_t of_build)
       : table(std::move(of)),
         build(of_build),
-        indexes(table->indexes.size()),
-        derived(table->derived.size()) {}
+        layer(1 + table->derived.size(), table->indexes.size()),
+        index_faults(table->indexes.size()),
+        derived_faults(table->derived.size()) {}
 
-  const TableRow* Find(std::string_view key) const { return FindRowIn(rows, key); }
+  // Returns all rows of the stream's own table. REQUIRES: the table is in memory.
+  const TableTree::Snapshots& rows_in_memory() const { return layer.tables.front().own; }
   // Fails as the first stopped row. Its record could have given it any key in any index.
   absl::Status CheckNoneStopped() const {
     return stopped.empty() ? absl::OkStatus() : (*stopped.begin())->fault;
@@ -36,11 +34,13 @@ struct TableImage final : ProjectionImage {
   std::unique_ptr<Projection> Fork() const override;
 
   TableSpecPtr table;
-  std::uint64_t build;  // The states in its snapshots belong to this build.
-  TableTree::Snapshots rows;
-  TableTree::Snapshots stopped;  // The rows that have a fault.
-  std::vector<IndexImage> indexes;
-  std::vector<DerivedImage> derived;
+  std::uint64_t build;           // The states in its snapshots belong to this build.
+  Layer layer;                   // It is the uppermost one.
+  TableTree::Snapshots stopped;  // The rows of all layers that have a fault.
+  std::vector<IndexFaults> index_faults;
+  // After an error, the derived table's rows are wrong, and one may have lost its state.
+  std::vector<absl::Status> derived_faults;
+  std::shared_ptr<const FolderStatus> folder;  // It is null for a table in memory.
   Position last = Position::kBeforeFirst;
   // Why the whole table has stopped. One row may have lost its state or its index keys then.
   absl::Status failure;
@@ -49,6 +49,12 @@ struct TableImage final : ProjectionImage {
   std::uint64_t digest = 0;    // The sum of the rows' digests.
   std::uint64_t rebuilds = 0;  // Two images with the same number are of one history.
 };
+
+// Visits the rows whose states the index `slot` has refused, each with its kDataLoss, until `visit`
+// returns false.
+absl::Status VisitRefusedRows(
+    const RowSource& rows, std::size_t slot,
+    absl::FunctionRef<bool(const TableRow& row, const absl::Status& why)> visit);
 
 // Save writes the stream's rows, and then a heading and the rows of each derived table.
 std::string HeadingOf(const Stream& derived);

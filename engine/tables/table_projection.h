@@ -2,11 +2,68 @@
 
 #pragma once
 
+#include <list>
+#include <set>
+
+#include "engine/tables/rows_builder.h"
 #include "engine/tables/table_image.h"
 
 namespace engine::inline libhalo {
 
-// Only a projection that loads or saves snapshots needs `build`, which is BuildId().
-std::unique_ptr<Projection> MakeTableProjection(TableSpecPtr table, std::uint64_t build = 0);
+// It folds records into the uppermost layer. By itself it keeps all rows there.
+class TableProjection final : public Projection {
+ public:
+  // It gets each row that a record has made, and whether the layer had no row with that key.
+  using RowObserver =
+      std::function<void(const Stream& table, const TableRow& row, const Record&, bool is_first)>;
+
+  // Nobody asks for the clashes of a fork.
+  explicit TableProjection(TableImage image, bool counts_clashes = true);
+
+  StreamId stream() const override { return table().stream.id(); }
+  std::uint32_t fold_version() const override;
+  absl::Status Apply(const Record& record) override;
+  std::shared_ptr<const ProjectionImage> Publish() override { return PublishImage(); }
+  absl::Status Load(std::string_view part) override;
+  absl::Status CheckLoaded() const override;
+  void Reset() override;
+
+  // A table on disk needs the calls from here on.
+  std::shared_ptr<const TableImage> PublishImage();
+  // Goes on from `image`, with an empty layer above `below`, which has all rows of that image.
+  void BeginLayer(TableImage image, std::shared_ptr<const RowSource> below);
+  // REQUIRES: it has the same rows as the present one.
+  void SetBelow(std::shared_ptr<const RowSource> below) { image_.layer.below = std::move(below); }
+  void SetRowObserver(RowObserver observer) { observer_ = std::move(observer); }
+
+ private:
+  const TableSpec& table() const { return *image_.table; }
+  const Stream::Definition& definition() const { return table().stream.definition(); }
+
+  void TakeTreesOfImage();
+  absl::Status CheckKind(const Record& record) const;
+  absl::Status Fold(const Record& record);
+  // Returns the key's new row, or null after a tombstone.
+  absl::StatusOr<const TableRow*> FoldOwn(const Record& record);
+  absl::Status FoldDerived(std::size_t slot, const Record& event);
+  // Returns `own`, the key's row in this layer. If that is null, it hides and returns a lower one.
+  absl::StatusOr<TableRowPtr> RowBefore(std::size_t slot, const TableRow* own,
+                                        std::string_view key);
+  bool IsUnshared(const TableRow* row) const;
+  absl::StatusOr<TableRowPtr> RowAfter(const TableRow* before, const Record& record) const;
+  void Replace(const TableRow* before, TableRowPtr after);
+  void Reindex(const TableRow* before, const TableRow* after);
+
+  const bool counts_clashes_;
+  TableImage image_;                 // Only its copies have trees.
+  std::vector<RowsBuilder> tables_;  // They have the slots of TablePart.
+  TableTree stopped_;
+  std::list<IndexBuilder> indexes_;
+  RowObserver observer_;
+  Position published_ = Position::kBeforeFirst;  // No image has a row that lies after this.
+  std::set<std::string> loaded_headings_;
+  std::size_t loading_ = 0;  // The slot of the table whose rows Load gets.
+  std::string pieces_;       // Load has got this much of a long row.
+};
 
 }  // namespace engine::inline libhalo

@@ -6,6 +6,7 @@
 
 #include "engine/base/bytes.h"
 #include "engine/base/checksum.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "engine/tables/user_code.h"
 
@@ -101,6 +102,33 @@ absl::Status SetIndexKeys(const TableSpec& table, const TableRow& row) {
     }
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<std::string> SaveState(const Stream& table, const TableRow& row) {
+  const Stream::Definition& codec = table.definition();
+  std::string bytes;
+  RETURN_IF_ERROR(RunUserCode(AllowedCalls::kNone, [&]() -> absl::Status {
+    bytes = codec.save(row.state.get());
+    ASSIGN_OR_RETURN(const Stream::Definition::State loaded, codec.load(bytes));
+    return GUARD("library.saved-state", codec.equal(row.state.get(), loaded.get()))
+               ? absl::OkStatus()
+               : absl::InternalError("it loads as another state; mend the StateCodec");
+  }));
+  return bytes;
+}
+
+absl::Status UnsavedStateError(const Stream& table, const TableRow& row, const absl::Status& why) {
+  return absl::InvalidArgumentError(absl::StrFormat(
+      "the state after record %d in %s: %s", Raw(row.position), table.name(), MessageOf(why)));
+}
+
+absl::StatusOr<Stream::Definition::State> LoadState(const Stream& table, std::string_view bytes) {
+  Stream::Definition::State state;
+  RETURN_IF_ERROR(RunUserCode(AllowedCalls::kNone, [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(state, table.definition().load(bytes));
+    return absl::OkStatus();
+  }));
+  return state;
 }
 
 absl::StatusOr<std::uint64_t> HashState(const Stream& table, const TableRow& row) {

@@ -2,6 +2,9 @@
 
 #pragma once
 
+#include <algorithm>
+#include <span>
+
 #include "engine/base/persistent_tree.h"
 #include "engine/tables/declarations.h"
 
@@ -33,6 +36,20 @@ struct TableRow {
   }
 };
 using TableRowPtr = std::shared_ptr<const TableRow>;
+
+// Returns a pointer that does not keep the object alive, and so costs no counter.
+template <class Object>
+std::shared_ptr<const Object> Borrow(const Object* object) {
+  return {std::shared_ptr<const Object>(), object};
+}
+
+// Returns the row's keys in one index. A missing row has none.
+inline std::span<const RowIndexKey> IndexKeysOf(const TableRow* row, std::size_t index) {
+  if (row == nullptr) {
+    return {};
+  }
+  return std::ranges::equal_range(row->index_keys, index, {}, &RowIndexKey::index);
+}
 
 // As a probe of a tree, it equals one key, or every key that begins with it.
 struct KeyBound {
@@ -73,6 +90,13 @@ absl::StatusOr<TableRowPtr> EvolveRow(const TableSpec& table, const TableRow* be
 // Call it once, for the last of a key's states in a fold or a write, and before anybody else has
 // the row. Fails only for lack of memory.
 absl::Status SetIndexKeys(const TableSpec& table, const TableRow& row);
+
+// Returns the bytes of the row's state, or fails unless those load as an equal one.
+absl::StatusOr<std::string> SaveState(const Stream& table, const TableRow& row);
+// Returns kInvalidArgument for an error of SaveState. It names the record, because a key may be
+// personal data.
+absl::Status UnsavedStateError(const Stream& table, const TableRow& row, const absl::Status& why);
+absl::StatusOr<Stream::Definition::State> LoadState(const Stream& table, std::string_view bytes);
 
 // Returns a hash of the row's saved state that is the same in every process with an equal state.
 // Fails if the codec turns out to save equal states in other bytes, beyond their order.

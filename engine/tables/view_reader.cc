@@ -6,42 +6,34 @@
 namespace engine::inline libhalo {
 namespace {
 
-// Calls `visit` for the entries that equal `all` and lie within the range, until it returns false.
-// `probe_of(key, row)` turns a bound of the range into a probe.
-template <class Order>
-void WalkRange(const auto& tree, const auto& all, const Range& range, const auto& probe_of,
-               const auto& visit) {
-  // The rank lies between two entries, and the walk leaves it in its direction.
-  const auto rank_of = [&](const auto& probe, bool is_included) {
-    return is_included == range.descending ? tree.CountThrough(probe) : tree.CountBefore(probe);
-  };
-  std::size_t rank = rank_of(all, true);
-  const auto skip_to = [&](std::size_t bound) {
-    rank = range.descending ? std::min(rank, bound) : std::max(rank, bound);
-  };
-  if (!range.from.empty()) {
-    skip_to(rank_of(probe_of(range.from, ""), true));
-  }
-  if (!range.after.empty()) {
-    skip_to(rank_of(probe_of(range.after, range.after_row), false));
-  }
-  auto at = tree.Select(rank);
-  for (std::size_t left = std::min(range.descending ? rank : tree.size() - rank, range.limit);
-       left > 0; --left) {
-    const auto& entry = range.descending ? *--at : *at++;
-    if ((range.descending ? Order()(entry, all) : Order()(all, entry)) || !visit(entry)) {
-      return;
+void PutChanges(LayerPart<TableTree>& part, const auto& changed_rows) {
+  TableTree own;
+  TableTree hidden;
+  for (const auto& [fact, changed] : changed_rows) {
+    if (changed.row != nullptr) {
+      own.Insert(changed.row);
+    }
+    if (changed.committed != nullptr) {
+      hidden.Insert(Borrow(changed.committed));
     }
   }
+  part = {own.Snapshot(), hidden.Snapshot()};
 }
 
-IndexProbe ProbeOfPrefix(std::optional<std::string_view> index_key, std::string_view prefix) {
-  return index_key ? IndexProbe{{*index_key}, {prefix, true}} : IndexProbe{{prefix, true}};
+void PutChanges(LayerPart<IndexTree>& part, std::size_t slot, const auto& changed_rows) {
+  IndexBuilder entries(slot, {}, {}, /*counts_clashes=*/false);
+  for (const auto& [fact, changed] : changed_rows) {
+    entries.Replace({.lower = changed.committed, .after = changed.row.get()}, nullptr)
+        .IgnoreError();
+  }
+  part = entries.Snapshot();
 }
 
-const TableTree::Snapshots& CommittedRows(const View& view, const Place& table) {
-  const TableImage& image = TableImage::In(view, table.declared);
-  return table.kind == Place::Kind::kDerived ? image.derived[table.slot].rows : image.rows;
+// Returns the index key in the row's own memory.
+std::string_view OwnIndexKey(const TableRow& row, std::size_t slot, std::string_view key) {
+  const std::span<const RowIndexKey> keys = IndexKeysOf(&row, slot);
+  const auto own = std::ranges::lower_bound(keys, key, {}, &RowIndexKey::key);
+  return own == keys.end() ? std::string_view() : own->key;
 }
 
 }  // namespace
@@ -78,7 +70,7 @@ const Place* ViewReader::Locate(const Stream& declared) const {
   absl::Status status = place.ok() ? view_.Find(declared.id())->health : place.status();
   if (status.ok() && (*place)->kind != Place::Kind::kStream) {
     const TableImage& image = TableImage::In(view_, declared);
-    status = (*place)->kind == Place::Kind::kDerived ? image.derived[(*place)->slot].fault
+    status = (*place)->kind == Place::Kind::kDerived ? image.derived_faults[(*place)->slot]
                                                      : CheckIndexesKnown(image);
   }
   // No fact says whether another process has repaired the read model meanwhile.
@@ -102,15 +94,39 @@ const TableRow* ViewReader::FindRow(const Place& table, std::string_view key) co
   if (!GUARD("library.tracks-keys", context_ == nullptr)) {
     std::string fact = FactOf(table, {}, key);
     if (const auto changed = changed_.find(fact); changed != changed_.end()) {
-      return changed->second.get();
+      return changed->second.row.get();
     }
     context_->footprint.Read(std::move(fact));
   }
-  const TableRow* row = FindRowIn(CommittedRows(view_, table), key);
+  const TableRow* row = FindCommitted(table, key);
   if (row != nullptr && !GUARD("library.stopped-key", row->fault.ok())) {
     error_.Update(row->fault);
   }
   return row;
+}
+
+const TableRow* ViewReader::FindCommitted(const Place& table, std::string_view key) const {
+  const Layer& layer = TableImage::In(view_, table.declared).layer;
+  const std::size_t slot = TablePart::Of(table).slot;
+  const TableRow* own = FindRowIn(layer.tables[slot].own, key);
+  if (own != nullptr || layer.below == nullptr) {
+    return own;
+  }
+  return Keep(table, key, [&] { return layer.Find(slot, key); });
+}
+
+const TableRow* ViewReader::Keep(const Place& table, std::string_view key,
+                                 VisitedRow::Loader load) const {
+  std::string fact = FactOf(table, {}, key);
+  if (const auto kept = loaded_.find(fact); kept != loaded_.end()) {
+    return kept->second.get();
+  }
+  absl::StatusOr<TableRowPtr> row = load();
+  if (!GUARD("disk.failed-read", row.ok())) {
+    error_.Update(row.status());
+    return nullptr;
+  }
+  return loaded_.emplace(std::move(fact), std::move(row).value_or(nullptr)).first->second.get();
 }
 
 void ViewReader::TrackPrefix(const Place& place, IndexKey index_key,
@@ -158,41 +174,45 @@ Checkpoint ViewReader::End(const Stream& stream) const {
   return {end.position, end.digest};
 }
 
-TableTree::Snapshots ViewReader::RowsOf(const Place& table, std::string_view prefix) const {
-  TableTree tree;
-  tree.ContinueFrom(CommittedRows(view_, table));
-  const std::string facts = FactOf(table, {}, prefix);
-  for (auto row = changed_.lower_bound(facts);
-       row != changed_.end() && row->first.starts_with(facts); ++row) {
-    if (row->second == nullptr) {
-      tree.Erase(std::string_view(row->first).substr(table.facts.size()));
-    } else {
-      tree.Insert(row->second);
-    }
-  }
-  return tree.Snapshot();
-}
-
-IndexTree::Snapshots ViewReader::EntriesOf(const Place& index) const {
-  const TableImage& image = TableImage::In(view_, index.declared);
+const Layer& ViewReader::LayerOf(const Place& place, std::string_view prefix,
+                                 std::optional<Layer>& changes) const {
+  const Layer& committed = TableImage::In(view_, place.declared).layer;
   if (GUARD("library.index-sees-changes", changed_.empty())) {
-    return image.indexes[index.slot].entries;
+    return committed;
   }
-  IndexBuilder entries(*index.table, index.slot, image.indexes[index.slot]);
-  const std::string& facts = declared_.Locate(index.table->stream).value()->facts;
-  for (auto row = changed_.lower_bound(facts);
-       row != changed_.end() && row->first.starts_with(facts); ++row) {
-    entries.Replace(image.Find(std::string_view(row->first).substr(facts.size())),
-                    row->second.get());
+  const TablePart part = TablePart::Of(place);
+  const std::string facts = part.is_index ? RowsPlaceOf(place).facts : FactOf(place, {}, prefix);
+  const auto first = changed_.lower_bound(facts);
+  const auto last = std::find_if(
+      first, changed_.end(), [&facts](const auto& row) { return !row.first.starts_with(facts); });
+  const std::ranges::subrange<decltype(changed_)::const_iterator> rows(first, last);
+  changes.emplace(part.is_index ? 0 : part.slot + 1, part.is_index ? part.slot + 1 : 0);
+  changes->below = Borrow(&committed);
+  if (part.is_index) {
+    PutChanges(changes->indexes.back(), part.slot, rows);
+  } else {
+    PutChanges(changes->tables.back(), rows);
   }
-  return entries.Snapshot().entries;
+  return *changes;
 }
 
-IndexTree::Snapshots ViewReader::CompleteEntriesOf(const Place& index) const {
-  IndexTree::Snapshots entries = EntriesOf(index);
-  const absl::Status complete = CheckComplete(entries);
-  error_.Update(complete);
-  return complete.ok() ? std::move(entries) : IndexTree::Snapshots();
+const Place& ViewReader::RowsPlaceOf(const Place& place) const {
+  return place.kind == Place::Kind::kIndex ? *declared_.Locate(place.table->stream).value() : place;
+}
+
+absl::Status ViewReader::CheckComplete(const Place& place, const Layer& layer) const {
+  if (place.kind != Place::Kind::kIndex ||
+      GUARD("library.index-complete",
+            TableImage::In(view_, place.declared).index_faults[place.slot].refused == 0)) {
+    return absl::OkStatus();
+  }
+  absl::Status refusal;
+  RETURN_IF_ERROR(
+      VisitRefusedRows(layer, place.slot, [&](const TableRow& /*row*/, const absl::Status& why) {
+        refusal = why;
+        return false;
+      }));
+  return refusal;
 }
 
 void ViewReader::VisitStates(const Stream& table, std::string_view prefix,
@@ -211,22 +231,35 @@ void ViewReader::VisitRange(const Stream& of, IndexKey index_key, const Range& r
     return;
   }
   TrackPrefix(*place, index_key, range.prefix);
-  const auto visit_row = [&](std::string_view key, const TableRow& row) {
-    error_.Update(row.fault);
-    return row.fault.ok() && visit(key, row.key, row.state.get());
-  };
-  if (place->kind != Place::Kind::kIndex) {
-    return WalkRange<TableOrder>(
-        RowsOf(*place, range.prefix), KeyBound{range.prefix, true}, range,
-        [](std::string_view key, std::string_view /*row*/) { return KeyBound{key}; },
-        [&](const TableRowPtr& row) { return visit_row("", *row); });
+  std::optional<Layer> changes;
+  const Layer& layer = LayerOf(*place, range.prefix, changes);
+  if (const absl::Status complete = CheckComplete(*place, layer);
+      !complete.ok() || range.limit == 0) {
+    return error_.Update(complete);
   }
-  const auto probe_of = [&](std::string_view key, std::string_view row) {
-    return index_key ? IndexProbe{{*index_key}, {key}} : IndexProbe{{key}, {row, row.empty()}};
+  std::size_t left = range.limit;
+  const auto visit_row = [&](std::string_view key, const TableRow& row) {
+    if (!row.fault.ok()) {
+      error_.Update(row.fault);
+      return false;
+    }
+    return visit(key, row.key, row.state.get()) && --left > 0;
   };
-  WalkRange<IndexOrder>(CompleteEntriesOf(*place), ProbeOfPrefix(index_key, range.prefix), range,
-                        probe_of,
-                        [&](const IndexEntry& entry) { return visit_row(*entry.key, *entry.row); });
+  const auto visit_any = [&](const VisitedRow& found) {
+    if (found.row != nullptr) {
+      return visit_row(found.index_key, *found.row);
+    }
+    if (range.forgets_rows) {
+      const absl::StatusOr<TableRowPtr> row = found.Load();
+      error_.Update(row.status());
+      return row.ok() && visit_row(found.index_key, **row);
+    }
+    const TableRow* row = Keep(RowsPlaceOf(*place), found.key, *found.load);
+    return row != nullptr &&
+           visit_row(found.index_key.empty() ? "" : OwnIndexKey(*row, place->slot, found.index_key),
+                     *row);
+  };
+  error_.Update(layer.Walk(TablePart::Of(*place), index_key, range, visit_any));
 }
 
 std::size_t ViewReader::CountRange(const Stream& of, IndexKey index_key,
@@ -236,14 +269,15 @@ std::size_t ViewReader::CountRange(const Stream& of, IndexKey index_key,
     return 0;
   }
   TrackPrefix(*place, index_key, prefix);
-  if (place->kind == Place::Kind::kIndex) {
-    return CompleteEntriesOf(*place).Count(ProbeOfPrefix(index_key, prefix));
-  }
-  const KeyBound counted{prefix, true};
-  if (const TableRowPtr* stopped = TableImage::In(view_, of).stopped.Find(counted)) {
+  std::optional<Layer> changes;
+  const Layer& layer = LayerOf(*place, prefix, changes);
+  error_.Update(CheckComplete(*place, layer));
+  if (const TableRowPtr* stopped = TableImage::In(view_, of).stopped.Find(KeyBound{prefix, true})) {
     error_.Update((*stopped)->fault);
   }
-  return RowsOf(*place, prefix).Count(counted);
+  const absl::StatusOr<std::size_t> count = layer.Count(TablePart::Of(*place), index_key, prefix);
+  error_.Update(count.status());
+  return count.value_or(0);
 }
 
 }  // namespace engine::inline libhalo

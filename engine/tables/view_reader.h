@@ -5,6 +5,8 @@
 
 #include <map>
 
+#include <absl/container/flat_hash_map.h>
+
 #include "engine/tables/table_image.h"
 #include "engine/write/command.h"
 
@@ -39,6 +41,10 @@ class ViewReader final : public Reader {
  private:
   // What one decision has done so far.
   struct Trial;
+  struct ChangedRow {
+    TableRowPtr row;            // It is null for a removed key.
+    const TableRow* committed;  // It is null for a new key.
+  };
 
   const void* FindState(const Stream& table, std::string_view key) const override;
   void VisitStates(const Stream& table, std::string_view prefix,
@@ -53,12 +59,19 @@ class ViewReader final : public Reader {
   const Place* LocateRows(const Stream& declared) const;
   void RequireCommitted(bool is_committed) const;
   const TableRow* FindRow(const Place& table, std::string_view key) const;
+  const TableRow* FindCommitted(const Place& table, std::string_view key) const;
+  // Returns the row from the disk that this reader keeps for the key, and loads it if there is
+  // none.
+  const TableRow* Keep(const Place& table, std::string_view key, VisitedRow::Loader load) const;
   void TrackPrefix(const Place& place, IndexKey index_key, std::string_view prefix) const;
-  // These two include the changes of this write.
-  TableTree::Snapshots RowsOf(const Place& table, std::string_view prefix) const;
-  IndexTree::Snapshots EntriesOf(const Place& index) const;
-  // It notes an error and returns no entries if the index is not complete.
-  IndexTree::Snapshots CompleteEntriesOf(const Place& index) const;
+  // Returns the uppermost layer of the place. If this write has changes, those of the keys with the
+  // prefix are put into `changes`, and the result is that layer.
+  const Layer& LayerOf(const Place& place, std::string_view prefix,
+                       std::optional<Layer>& changes) const;
+  // Returns the place itself, or the table of an index.
+  const Place& RowsPlaceOf(const Place& place) const;
+  // Fails if the index has refused a row's state, because that row could belong anywhere.
+  absl::Status CheckComplete(const Place& place, const Layer& layer) const;
 
   absl::Status Add(Change change, Trial& trial);
   void NoteFunctionsOf(const TableSpec& table) const;
@@ -66,6 +79,7 @@ class ViewReader final : public Reader {
                          Trial& trial);
   absl::Status TryDerived(const TableSpec& table, const Record& event, Trial& trial);
   absl::Status TryIndexes(Trial& trial);
+  absl::Status TrySaving(const Trial& trial) const;
   void NoteIndexEntries(const TableSpec& table, const TableRow* before, const TableRow* after,
                         Trial& trial);
   void SetRow(const Place& place, std::string fact, const TableRow* before, TableRowPtr row,
@@ -78,8 +92,9 @@ class ViewReader final : public Reader {
   mutable std::optional<Timestamp> now_;
   const DecideContext* const context_ = nullptr;
   mutable absl::Status error_;
-  // The keys are facts of the footprint. A null row stands for a removed key.
-  std::map<std::string, TableRowPtr, std::less<>> changed_;
+  // The keys of these two are facts of the footprint. A null row stands for a missing key.
+  mutable absl::flat_hash_map<std::string, TableRowPtr> loaded_;
+  std::map<std::string, ChangedRow, std::less<>> changed_;
   std::vector<RecordDraft> records_;
   std::map<StreamId, std::uint64_t> counts_;  // Of `records_`.
   std::size_t bytes_ = 0;

@@ -75,6 +75,7 @@ absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide, std::size_
     status = Add(std::move(*change), trial);
   }
   status = status.ok() ? TryIndexes(trial) : status;
+  status = status.ok() ? TrySaving(trial) : status;
   // Two rows may exchange their keys in one write.
   status = status.ok() ? CheckUnique(trial) : status;
   if (status.ok()) {
@@ -89,7 +90,7 @@ absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide, std::size_
   bytes_ = bytes_before;
   for (const auto& [fact, replaced] : trial.replaced) {
     if (replaced.changed) {
-      changed_[fact] = *replaced.changed;
+      changed_.at(fact).row = *replaced.changed;
     } else {
       changed_.erase(fact);
     }
@@ -161,8 +162,8 @@ void ViewReader::NoteFunctionsOf(const TableSpec& table) const {
   }
   // Another process may have the model that this one has lost.
   const TableImage& image = TableImage::In(view_, table.stream);
-  const auto has_fault = [](const auto& derived) { return !derived.fault.ok(); };
-  if (!CheckIndexesKnown(image).ok() || std::ranges::any_of(image.derived, has_fault)) {
+  if (!CheckIndexesKnown(image).ok() ||
+      !std::ranges::all_of(image.derived_faults, &absl::Status::ok)) {
     context_->footprint.NoteUnknownWrites();
   }
 }
@@ -191,12 +192,13 @@ absl::Status ViewReader::TryDerived(const TableSpec& table, const Record& event,
     const Place& place = *declared_.Locate(derived).value();
     // A derived table with a fault has no states on which its second function could be tried.
     if (GUARD("library.derived-trial",
-              !TableImage::In(view_, derived).derived[place.slot].fault.ok())) {
+              !TableImage::In(view_, derived).derived_faults[place.slot].ok())) {
       continue;
     }
     for (const std::string& key : *keys) {
       std::string fact = FactOf(place, {}, key);
       const TableRow* before = FindRow(place, key);
+      RETURN_IF_ERROR(std::exchange(error_, {}));
       auto row = EvolveDerivedRow(derived, key, before, event, trial.replaced.contains(fact));
       RETURN_IF_ERROR(row.ok() ? row.status() : RefusalOfTrial(table.stream, row.status()));
       SetRow(place, std::move(fact), before, *std::move(row), trial);
@@ -212,13 +214,30 @@ absl::Status ViewReader::TryIndexes(Trial& trial) {
     if (replaced.place->kind != Place::Kind::kStream || table.indexes.empty()) {
       continue;
     }
-    const TableRow* row = changed_.find(fact)->second.get();
+    const TableRow* row = changed_.at(fact).row.get();
     if (row != nullptr) {
       absl::Status indexed = SetIndexKeys(table, *row);
       indexed.Update(row->index_fault);
       RETURN_IF_ERROR(indexed.ok() ? indexed : RefusalOfTrial(table.stream, indexed));
     }
     NoteIndexEntries(table, replaced.row, row, trial);
+  }
+  return absl::OkStatus();
+}
+
+// A state that its codec changes would stop the table at its next flush, in every process.
+absl::Status ViewReader::TrySaving(const Trial& trial) const {
+  for (const auto& [fact, replaced] : trial.replaced) {
+    if (GUARD("disk.trial-saves", replaced.place->table->disk == nullptr)) {
+      continue;
+    }
+    const Stream& table = replaced.place->declared;
+    if (const auto saved = SaveState(table, *changed_.at(fact).row); !saved.ok()) {
+      return IsOutOfMemory(saved.status())
+                 ? saved.status()
+                 : absl::InvalidArgumentError(absl::StrFormat("a new state of %s: %s", table.name(),
+                                                              MessageOf(saved.status())));
+    }
   }
   return absl::OkStatus();
 }
@@ -247,11 +266,12 @@ void ViewReader::NoteIndexEntries(const TableSpec& table, const TableRow* before
 void ViewReader::SetRow(const Place& place, std::string fact, const TableRow* before,
                         TableRowPtr row, Trial& trial) {
   context_->footprint.Write(fact);
-  const auto [changed, is_first] = changed_.try_emplace(fact);
+  const auto [changed, is_first] = changed_.try_emplace(fact, ChangedRow{nullptr, before});
   trial.replaced.try_emplace(
       std::move(fact),
-      Trial::Replaced{&place, before, is_first ? std::nullopt : std::optional(changed->second)});
-  changed->second = std::move(row);
+      Trial::Replaced{&place, before,
+                      is_first ? std::nullopt : std::optional(changed->second.row)});
+  changed->second.row = std::move(row);
 }
 
 // A row whose state the index refuses has no key, so it cannot clash. It is checked when it gets
@@ -259,10 +279,12 @@ void ViewReader::SetRow(const Place& place, std::string fact, const TableRow* be
 absl::Status ViewReader::CheckUnique(const Trial& trial) const {
   for (const auto& [index, keys] : trial.claims) {
     RETURN_IF_ERROR(CheckIndexesKnown(TableImage::In(view_, index->declared)));
-    const IndexTree::Snapshots entries = EntriesOf(*index);
+    std::optional<Layer> changes;
+    const Layer& layer = LayerOf(*index, "", changes);
     for (const std::string& key : keys) {
       TrackPrefix(*index, key, "");
-      if (!GUARD("library.unique", entries.Count(IndexProbe{{key}}) <= 1)) {
+      ASSIGN_OR_RETURN(const std::size_t rows, layer.Count(TablePart::Of(*index), key, ""));
+      if (!GUARD("library.unique", rows <= 1)) {
         absl::Status taken = absl::AlreadyExistsError(
             absl::StrFormat("another row of %s has the same key in the unique index %s",
                             index->table->stream.name(), index->declared.name()));

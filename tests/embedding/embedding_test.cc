@@ -41,11 +41,11 @@ TEST_F(EmbeddingTest, ProgramBuildsWithPkgConfigFromAMovedPrefix) {
 }
 
 // Each later block of C++ gets its own scope in the example's Run, after the store has opened. A
-// block with a template or a coroutine follows the example instead. orders.md has its own test.
+// block with a template or a coroutine follows the example instead. Two pages have their own tests.
 TEST_F(EmbeddingTest, FragmentsOfThePagesCompile) {
   Install();
   Shell(R"sh(
-    mapfile -t pages < <(ls "$SOURCE"/docs/library/*.md | grep -vE "/(embedding|orders).md")
+    mapfile -t pages < <(ls "$SOURCE"/docs/library/*.md | grep -vE "/(embedding|on-disk|orders).md")
     awk '/^```$/ && inside {
            if (text ~ /\n(template|boost::asio::awaitable)/) print text >"global"
            else print "{" text "}"
@@ -91,7 +91,7 @@ TEST_F(EmbeddingTest, SubprojectNeedsOnlyTheEnginesDependenciesAndInstallsNothin
   EXPECT_EQ(Shell("meson introspect build --installed"), "{}\n");
   EXPECT_EQ(Shell(R"sh(grep -oP '^(Run-time dependency|Program) \K(?!absl_)\S+(?= found)' \
                          build/meson-logs/meson-log.txt | LC_ALL=C sort -u | xargs)sh"),
-            "libcrypto libpq libpqxx libssl libxxhash python3 sqlite3 threads\n");
+            "libcrypto libpq libpqxx libssl libxxhash python3 rocksdb sqlite3 threads\n");
 }
 
 class ReleasedProgramTest : public EmbeddingTest {

@@ -42,9 +42,10 @@ endif
 
 # `subproject` compiles the whole engine again, so it belongs to the slow suite.
 foreach name, part : {
-  'embedding': {'suite': 'e2e', 'depends': [halo_engine_lib, halo, halo_server],
-                'sources': files('cmake_test.cc', 'embedding_test.cc', 'private_symbols_test.cc')},
-  'subproject': {'suite': 'deploy', 'depends': halo_engine_lib,
+  'embedding': {'suite': 'e2e', 'depends': [halo_engine_lib, disk_libs, halo, halo_server],
+                'sources': files('cmake_test.cc', 'embedding_test.cc', 'on_disk_test.cc',
+                                 'private_symbols_test.cc')},
+  'subproject': {'suite': 'deploy', 'depends': [halo_engine_lib, disk_libs],
                  'sources': files('subproject_test.cc')},
 }
   program = executable(name + '_test', part['sources'],
@@ -59,5 +60,5 @@ endforeach
 test('orders_page', python,
   args: [files('../run_unittest.py'), meson.current_source_dir() / 'orders_page'],
   env: {'HALO_TEST_PROGRAMS': halo.full_path(), 'BUILD': meson.project_build_root()},
-  depends: [halo, halo_engine_lib], protocol: 'gtest', suite: ['e2e', 'library'],
+  depends: [halo, halo_engine_lib, disk_libs], protocol: 'gtest', suite: ['e2e', 'library'],
   is_parallel: false, timeout: 300)

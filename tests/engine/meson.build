@@ -33,3 +33,10 @@ library_snapshots_test = executable('library_snapshots_test', snapshots_cases,
   dependencies: [engine_support_dep, postgres_support_dep, store_dep])
 test('library_snapshots', library_snapshots_test, protocol: 'gtest',
   suite: ['postgres', 'library'], timeout: 300)
+
+# These two run again with their event tables on a fake disk (tables/disk/all_on_disk.cc).
+foreach name, program : {'store': store_test, 'read_models': read_models_test}
+  test(name + '_on_disk', program, protocol: 'gtest', suite: ['postgres', 'library'], timeout: 300,
+    env: {'HALO_TEST_ON_DISK': '1', 'HALO_TEST_LONG': '*', 'HALO_TEST_LONG_CODE': 'engine/tables/'},
+    depends: late_exit)
+endforeach

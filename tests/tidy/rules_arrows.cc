@@ -42,6 +42,7 @@ const std::map<std::string_view, Rooms>& Arrows() {
       {"compaction", {"backend", "leader", "heartbeat"}},
       {"runtime", core_and({})},
       {"tables", {"backend", "state", "write", "library"}},
+      {"rocksdb", {"tables", "library"}},
       {"store", core_and({"runtime", "tables", "library", "memory", "sqlite", "postgres"})},
       {"examples", {"library"}},
       {"migrations", {}},

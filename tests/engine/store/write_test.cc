@@ -220,8 +220,8 @@ TEST(LibraryTableTest, WriteCopiesNoOtherState) {
   ASSERT_OK(Commit(*store, {kAccounts.Append("500", "1")}));
   const ViewPtr after = RuntimeOf(*store).main().Last();
   int shared = 0;
-  for (const TableRowPtr& row : TableImage::In(*before, kAccounts).rows) {
-    shared += &row == TableImage::In(*after, kAccounts).rows.Find(row->key) ? 1 : 0;
+  for (const TableRowPtr& row : TableImage::In(*before, kAccounts).rows_in_memory()) {
+    shared += &row == TableImage::In(*after, kAccounts).rows_in_memory().Find(row->key) ? 1 : 0;
   }
   EXPECT_GE(shared, 1000 - 16);
 }

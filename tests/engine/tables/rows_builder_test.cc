@@ -36,9 +36,9 @@ TEST(RowsBuilderTest, EverySnapshotKeepsTheRowsOfItsMoment) {
       model[key] = step;
     }
     if (random() % 200 == 0) {
-      snapshots.emplace_back(builder.Snapshot(), model);
+      snapshots.emplace_back(builder.Snapshot().own, model);
     } else if (random() % 2000 == 0 && !snapshots.empty()) {
-      builder.ContinueFrom(snapshots.back().first);
+      builder.ContinueFrom({snapshots.back().first, {}});
       model = snapshots.back().second;
     }
   }

@@ -1,0 +1,27 @@
+// Keeps the rows of large event tables on the local disk, and only the newest in memory.
+// docs/library/on-disk.md is the manual. A program that includes this links halo-engine-disk.
+//
+//   Store::Open(url, {kAccounts, kTransfers, kByReference},
+//               {.snapshot_dir = "cache", .on_disk = OnDisk({kTransfers})});
+
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <vector>
+
+#include "engine/store.h"
+
+namespace engine::inline libhalo {
+
+struct OnDiskOptions {
+  // The bytes that all these streams use together, at least 1 MiB. Half is a cache of their files,
+  // and half holds the rows that have changed.
+  std::size_t memory = std::size_t{256} << 20;
+};
+
+// Returns a value for StoreOptions::on_disk. `streams` are event tables and event logs, and their
+// indexes and derived tables go with them. Store::Open checks them. Never blocks.
+std::shared_ptr<const DiskTables> OnDisk(std::vector<Stream> streams, OnDiskOptions options = {});
+
+}  // namespace engine::inline libhalo

@@ -1,0 +1,158 @@
+#include "engine/tables/disk/disk_projection.h"
+
+#include "engine/base/status_message.h"
+#include "engine/tables/disk/disk_tables.h"
+#include "engine/tables/disk/table_folder.h"
+#include "engine/tables/table_projection.h"
+#include "engine/tables/user_code.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+// The layers have half of the memory. That holds the active layer, the frozen one and its batch.
+constexpr std::size_t kLayersInMemory = 6;
+// These estimate what a row takes in a layer, apart from its key and its state.
+constexpr std::size_t kBytesOfRow = 400;
+constexpr std::size_t kBytesOfIndexEntry = 200;
+
+TableImage ImageWithFolder(TableSpecPtr table, std::uint64_t build, const TableFolder& folder) {
+  TableImage image(std::move(table), build);
+  image.folder = folder.status();
+  return image;
+}
+
+class DiskProjection final : public Projection {
+ public:
+  DiskProjection(const TableSpecPtr& table, std::uint64_t build, LockedFolder folder)
+      : table_(table),
+        max_layer_bytes_(table->disk->memory / kLayersInMemory / table->disk->streams.size()),
+        folder_(table, build, std::move(folder)),
+        layers_(ImageWithFolder(table, build, folder_)) {
+    layers_.SetRowObserver(std::bind_front(&DiskProjection::Weigh, this));
+  }
+  ~DiskProjection() override {
+    if (layer_records_ > 0 && !folder_.is_temporary()) {
+      RunUserCode(AllowedCalls::kNone, [this] { return Freeze(); }).IgnoreError();
+    }
+  }
+
+  StreamId stream() const override { return layers_.stream(); }
+  std::uint32_t fold_version() const override { return layers_.fold_version(); }
+
+  absl::StatusOr<SavedStream> Resume(IsUsable is_usable) override {
+    ASSIGN_OR_RETURN(SavedPlace place, folder_.Open(is_usable));
+    TableImage image = *layers_.PublishImage();
+    image.last = place.stream.cursor.position;
+    image.digest = place.stream.state_digest;
+    image.index_faults = std::move(place.index_faults);
+    layers_.BeginLayer(std::move(image), folder_.base());
+    place_ = place.stream;
+    has_base_ = is_replaying_ = true;
+    return place.stream;
+  }
+
+  // A write has tried only the states at its end with the codec, so a layer ends with a write.
+  absl::Status Apply(const Record& record) override {
+    TakeNewBase(/*waits=*/false);
+    RETURN_IF_ERROR(record.tx != place_.tx && IsFull() ? Freeze() : Fault());
+    if (absl::Status applied = layers_.Apply(record); !applied.ok()) {
+      has_base_ = false;
+      return applied;
+    }
+    place_ = {{record.stream, record.position, record.digest}, record.tx, record.at};
+    ++layer_records_;
+    return absl::OkStatus();
+  }
+
+  absl::Status CheckReplayed() override {
+    is_replaying_ = false;
+    RETURN_IF_ERROR(IsFull() ? Freeze() : absl::OkStatus());
+    TakeNewBase(/*waits=*/true);
+    // This builds the indexes, which can read the disk.
+    RETURN_IF_ERROR(AsStop(layers_.PublishImage()->failure));
+    return Fault();
+  }
+
+  std::shared_ptr<const ProjectionImage> Publish() override {
+    TakeNewBase(/*waits=*/false);
+    folder_.status()->layer_bytes = layer_bytes_;
+    return layers_.Publish();
+  }
+
+  absl::Status Load(std::string_view /*part*/) override {
+    return absl::DataLossError("a snapshot has no rows of a stream on disk");
+  }
+
+  // It touches no file, because the next Resume may still use those.
+  void Reset() override {
+    layers_.Reset();
+    place_ = {};
+    layer_bytes_ = layer_records_ = 0;
+    has_base_ = false;
+  }
+
+ private:
+  bool IsFull() const {
+    return layer_bytes_ >= max_layer_bytes_ ||
+           (!is_replaying_ && layer_records_ >= table_->disk->layer_records);
+  }
+
+  // A state is taken to be twice as large as its saved bytes, and to grow by each payload.
+  void Weigh(const Stream& table, const TableRow& row, const Record& record, bool is_first) {
+    if (!is_first || !row.fault.ok()) {
+      layer_bytes_ += record.payload.size();
+      return;
+    }
+    layer_bytes_ += kBytesOfRow + kBytesOfIndexEntry * table_->indexes.size() + row.key.size();
+    RunUserCode(AllowedCalls::kNone, [&] {
+      layer_bytes_ += 2 * table.definition().save(row.state.get()).size();
+      return absl::OkStatus();
+    }).IgnoreError();  // The flush reports it.
+  }
+
+  absl::Status Fault() const { return AsStop(folder_.status()->fault()); }
+
+  static absl::Status AsStop(const absl::Status& fault) {
+    return fault.ok() || IsDiskFault(fault) ? fault : absl::DataLossError(MessageOf(fault));
+  }
+
+  void TakeNewBase(bool waits) {
+    if (has_base_ && folder_.EndFlush(waits)) {
+      layers_.SetBelow(folder_.base());
+    }
+  }
+
+  absl::Status Freeze() {
+    if (!has_base_) {
+      return absl::OkStatus();
+    }
+    TakeNewBase(/*waits=*/true);
+    RETURN_IF_ERROR(Fault());
+    const std::shared_ptr<const TableImage> frozen = layers_.PublishImage();
+    RETURN_IF_ERROR(AsStop(frozen->failure));
+    place_.state_digest = frozen->digest;
+    folder_.StartFlush(frozen, place_);
+    layers_.BeginLayer(*frozen, {frozen, &frozen->layer});
+    layer_bytes_ = layer_records_ = 0;
+    return absl::OkStatus();
+  }
+
+  const TableSpecPtr table_;
+  const std::size_t max_layer_bytes_;
+  TableFolder folder_;
+  TableProjection layers_;
+  SavedStream place_;  // It is that of the last record.
+  std::size_t layer_bytes_ = 0;
+  std::uint64_t layer_records_ = 0;
+  bool has_base_ = false;  // The layers lie on the folder's base, and may be flushed.
+  bool is_replaying_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Projection> MakeDiskProjection(const TableSpecPtr& table, std::uint64_t build,
+                                               LockedFolder folder) {
+  return std::make_unique<DiskProjection>(table, build, std::move(folder));
+}
+
+}  // namespace engine::inline libhalo

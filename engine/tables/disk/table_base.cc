@@ -1,0 +1,137 @@
+#include "engine/tables/disk/table_base.h"
+
+#include <algorithm>
+
+#include "engine/tables/disk/disk_values.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+// A walk reads pages, so that no visit holds the store open. Each page is longer than the last.
+constexpr std::size_t kFirstPageKeys = 64;
+constexpr std::size_t kLargestPageKeys = 4096;
+constexpr std::size_t kLargestPageBytes = std::size_t{1} << 20;
+
+// The keys and values of one scan, in one buffer.
+class DiskPage {
+ public:
+  absl::Status Read(const DiskSnapshot& disk, const KeyInterval& keys, DiskScan how,
+                    std::size_t limit) {
+    bytes_.clear();
+    ends_.assign(1, 0);
+    is_full_ = false;
+    return disk.Scan(keys, how, [&](std::string_view key, std::string_view value) {
+      ends_.push_back(bytes_.append(key).size());
+      ends_.push_back(bytes_.append(value).size());
+      is_full_ = size() == limit || bytes_.size() >= kLargestPageBytes;
+      return !is_full_;
+    });
+  }
+
+  bool is_full() const { return is_full_; }
+  std::size_t size() const { return ends_.size() / 2; }
+  std::string_view key(std::size_t i) const { return Text(2 * i); }
+  std::string_view value(std::size_t i) const { return Text(2 * i + 1); }
+
+ private:
+  std::string_view Text(std::size_t i) const {
+    return std::string_view(bytes_).substr(ends_[i], ends_[i + 1] - ends_[i]);
+  }
+
+  std::string bytes_;
+  std::vector<std::size_t> ends_;
+  bool is_full_ = false;
+};
+
+}  // namespace
+
+absl::StatusOr<std::shared_ptr<const TableBase>> TableBase::Load(
+    TableSpecPtr table, std::shared_ptr<const DiskSnapshot> disk,
+    std::shared_ptr<FolderStatus> status) {
+  const auto base = std::make_shared<TableBase>();
+  for (const bool is_index : {false, true}) {
+    const std::size_t slots = is_index ? table->indexes.size() : 1 + table->derived.size();
+    for (std::size_t slot = 0; slot < slots; ++slot) {
+      PartKeys keys(*table, {is_index, slot});
+      ASSIGN_OR_RETURN(Fences fences, Fences::Load(*disk, keys.All()));
+      (is_index ? base->indexes : base->tables).push_back({std::move(keys), std::move(fences)});
+    }
+  }
+  base->table = std::move(table);
+  base->disk = std::move(disk);
+  base->status = std::move(status);
+  return base;
+}
+
+absl::StatusOr<TableRowPtr> TableBase::Decode(std::size_t slot, std::string_view key,
+                                              std::string_view value) const {
+  absl::StatusOr<TableRowPtr> row = DecodeDiskRow(table->TableIn(slot), key, value);
+  RETURN_IF_ERROR(status->Note(row.status()));
+  return row;
+}
+
+absl::StatusOr<TableRowPtr> TableBase::Find(std::size_t slot, std::string_view key) const {
+  status->reads.fetch_add(1, std::memory_order_relaxed);
+  const absl::StatusOr<std::optional<std::string>> value =
+      disk->Get(tables[slot].keys.KeyOf("", key));
+  RETURN_IF_ERROR(status->Note(value.status()));
+  return value->has_value() ? Decode(slot, key, **value) : TableRowPtr();
+}
+
+absl::StatusOr<TableRowPtr> TableBase::FindIndexed(std::string_view key) const {
+  ASSIGN_OR_RETURN(TableRowPtr row, Find(0, key));
+  if (row == nullptr) {
+    return status->Note(DiskFaultError(DiskFault::kDamage, "the row of an index entry is missing"));
+  }
+  return row;
+}
+
+absl::Status TableBase::Walk(TablePart part, OptionalIndexKey index_key, const Range& range,
+                             Visit visit) const {
+  const Part& walked = PartOf(part);
+  KeyInterval keys = walked.fences.Trim(walked.keys.Select(index_key, range));
+  DiskPage page;
+  std::string own_index_key;
+  for (std::size_t limit = std::clamp<std::size_t>(range.limit, 1, kFirstPageKeys); !keys.empty();
+       limit = std::min(4 * limit, kLargestPageKeys)) {
+    status->reads.fetch_add(1, std::memory_order_relaxed);
+    RETURN_IF_ERROR(
+        status->Note(page.Read(*disk, keys, walked.keys.ScanOf(index_key, range), limit)));
+    for (std::size_t i = 0; i < page.size(); ++i) {
+      const std::string_view key = walked.keys.Split(page.key(i), own_index_key);
+      const auto load = [&] {
+        return part.is_index ? FindIndexed(key) : Decode(part.slot, key, page.value(i));
+      };
+      const VisitedRow::Loader loader = load;
+      if (!visit({own_index_key, key, nullptr, &loader})) {
+        return absl::OkStatus();
+      }
+    }
+    if (!page.is_full()) {
+      break;
+    }
+    const std::string last(page.key(page.size() - 1));
+    keys = walked.fences.Trim(range.descending ? KeyInterval{std::move(keys.begin), last}
+                                               : KeyInterval{last + '\0', std::move(keys.end)});
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::size_t> TableBase::Count(TablePart part, OptionalIndexKey index_key,
+                                             std::string_view prefix) const {
+  const Part& counted = PartOf(part);
+  const Range range{.prefix = std::string(prefix)};
+  status->reads.fetch_add(1, std::memory_order_relaxed);
+  absl::StatusOr<std::size_t> count = counted.fences.Count(
+      *disk, counted.keys.Select(index_key, range), counted.keys.ScanOf(index_key, range));
+  RETURN_IF_ERROR(status->Note(count.status()));
+  return count;
+}
+
+Landmark TableBase::LandmarkBefore(std::size_t slot, std::size_t rank) const {
+  const Landmark fence = tables[slot].fences.Before(rank);
+  std::string no_index_key;
+  return {std::string(tables[slot].keys.Split(fence.key, no_index_key)), fence.rank};
+}
+
+}  // namespace engine::inline libhalo

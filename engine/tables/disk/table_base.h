@@ -1,0 +1,43 @@
+// TableBase has the rows and index entries of a stream that lie on the disk, below its layers.
+
+#pragma once
+
+#include "engine/tables/disk/disk_keys.h"
+#include "engine/tables/disk/fences.h"
+#include "engine/tables/disk/folder_status.h"
+
+namespace engine::inline libhalo {
+
+// It notes each of its errors in `status`.
+struct TableBase final : RowSource {
+  struct Part {
+    PartKeys keys;
+    Fences fences;
+  };
+
+  // Blocks, and fails as the snapshot does.
+  static absl::StatusOr<std::shared_ptr<const TableBase>> Load(
+      TableSpecPtr table, std::shared_ptr<const DiskSnapshot> disk,
+      std::shared_ptr<FolderStatus> status);
+
+  absl::StatusOr<TableRowPtr> Find(std::size_t slot, std::string_view key) const override;
+  absl::Status Walk(TablePart part, OptionalIndexKey index_key, const Range& range,
+                    Visit visit) const override;
+  absl::StatusOr<std::size_t> Count(TablePart part, OptionalIndexKey index_key,
+                                    std::string_view prefix) const override;
+  Landmark LandmarkBefore(std::size_t slot, std::size_t rank) const override;
+
+  TableSpecPtr table;
+  std::shared_ptr<const DiskSnapshot> disk;
+  std::shared_ptr<FolderStatus> status;
+  std::vector<Part> tables;
+  std::vector<Part> indexes;
+
+ private:
+  const Part& PartOf(TablePart part) const { return (part.is_index ? indexes : tables)[part.slot]; }
+  absl::StatusOr<TableRowPtr> Decode(std::size_t slot, std::string_view key,
+                                     std::string_view value) const;
+  absl::StatusOr<TableRowPtr> FindIndexed(std::string_view key) const;
+};
+
+}  // namespace engine::inline libhalo

@@ -1,0 +1,142 @@
+#include "engine/tables/disk/table_folder.h"
+
+#include <algorithm>
+
+#include <absl/strings/str_format.h>
+
+#include "engine/base/checksum.h"
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+#include "engine/base/status_message.h"
+#include "engine/tables/disk/disk_tables.h"
+#include "engine/tables/user_code.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+// Returns a hash, other than 0, of all that makes the same records fold to other bytes.
+std::uint64_t HashOfFunctions(const TableSpec& table, std::uint64_t build) {
+  std::string names = absl::StrFormat("%d %d", kDiskFormat, Raw(table.stream.id()));
+  const auto add = [&](const Stream& one) {
+    const Stream::Definition& defined = one.definition();
+    const bool has_function = defined.spec.keyed || defined.source != nullptr;
+    const bool is_of_any_build =
+        GUARD("disk.own-build", !has_function || defined.reuse_across_builds);
+    absl::StrAppendFormat(&names, " %s %d %d %d %x", one.name(), defined.spec.keyed,
+                          defined.is_unique, defined.version, is_of_any_build ? 0 : build);
+  };
+  add(table.stream);
+  std::ranges::for_each(table.derived, add);
+  std::ranges::for_each(table.indexes, add);
+  return Checksum64(names) | 1U;
+}
+
+bool HasRefusedRecord(const TableImage& image) {
+  return !image.stopped.empty() || !std::ranges::all_of(image.derived_faults, &absl::Status::ok);
+}
+
+}  // namespace
+
+TableFolder::TableFolder(TableSpecPtr table, std::uint64_t build, LockedFolder folder)
+    : table_(std::move(table)),
+      functions_(HashOfFunctions(*table_, build)),
+      folder_(std::move(folder)) {}
+
+absl::StatusOr<SavedPlace> TableFolder::Open(Projection::IsUsable is_usable) {
+  EndFlush(/*waits=*/true);
+  const absl::Status fault = status_->TakeFault();
+  if (!fault.ok()) {
+    store_ = nullptr;  // It may still show a batch that it has failed to write.
+  }
+  absl::StatusOr<SavedPlace> place = DiskFaultOf(fault) == DiskFault::kDamage ? fault : Read();
+  if (DiskFaultOf(place.status()) == DiskFault::kDamage) {
+    return OpenEmpty(MessageOf(place.status()));
+  }
+  RETURN_IF_ERROR(status_->Note(place.status()));
+  if (place->stream.cursor.position == Position::kBeforeFirst) {
+    return place;
+  }
+  if (!GUARD("disk.same-functions", place->functions == functions_)) {
+    return OpenEmpty(place->functions == 0
+                         ? "a function had refused a record"
+                         : "another build or version of its functions has written it");
+  }
+  ASSIGN_OR_RETURN(const bool is_used, is_usable(place->stream.cursor));
+  return is_used ? place : OpenEmpty("the journal does not confirm its records");
+}
+
+absl::StatusOr<SavedPlace> TableFolder::Read() {
+  if (store_ == nullptr) {
+    RETURN_IF_ERROR(folder_.Lock());
+    ASSIGN_OR_RETURN(store_, table_->disk->open(folder_.path()));
+  }
+  ASSIGN_OR_RETURN(base_, TableBase::Load(table_, store_->Snapshot(), status_));
+  ASSIGN_OR_RETURN(const std::optional<std::string> saved, base_->disk->Get(kSavedPlaceKey));
+  ASSIGN_OR_RETURN(SavedPlace place, saved ? DecodePlace(*saved) : SavedPlace());
+  place.stream.cursor.stream = table_->stream.id();
+  place.index_faults.resize(table_->indexes.size());
+  status_->file_bytes = store_->file_bytes();
+  return place;
+}
+
+absl::StatusOr<SavedPlace> TableFolder::OpenEmpty(std::string_view why) {
+  Log(Severity::kWarning, "emptying the folder of a table, and replaying its stream",
+      {{"stream", table_->stream.name()}, {"folder", folder_.path()}, {"why", why}});
+  store_ = nullptr;
+  absl::Status emptied = folder_.Lock();
+  emptied = emptied.ok() ? folder_.RemoveFiles() : emptied;
+  if (!emptied.ok()) {
+    // Half a store must not be used, so the next call tries this again.
+    return status_->Note(DiskFaultError(DiskFault::kDamage, MessageOf(emptied)));
+  }
+  absl::StatusOr<SavedPlace> place = Read();
+  RETURN_IF_ERROR(status_->Note(place.status()));
+  return place;
+}
+
+void TableFolder::StartFlush(std::shared_ptr<const TableImage> frozen, const SavedStream& stream) {
+  const bool is_reusable = GUARD("disk.not-after-refusal", !HasRefusedRecord(*frozen));
+  SavedPlace place{is_reusable ? functions_ : 0, stream, frozen->index_faults};
+  has_flush_ended_ = false;
+  thread_ = Thread("flush", [this, frozen = std::move(frozen), place = std::move(place)] {
+    Flush(*frozen, place);
+    has_flush_ended_ = true;
+  });
+  is_flushing_ = true;
+}
+
+void TableFolder::Flush(const TableImage& frozen, const SavedPlace& place) {
+  const Duration start = SystemClock().SinceBoot();
+  absl::Status flushed = RunUserCode(AllowedCalls::kNone, [&]() -> absl::Status {
+    ASSIGN_OR_RETURN(flushed_, FlushLayer(frozen, place, *base_, *store_));
+    return absl::OkStatus();
+  });
+  if (!flushed.ok()) {
+    Log(DiskFaultOf(flushed) == DiskFault::kClosed ? Severity::kInfo : Severity::kError,
+        "a table could not be written to the local disk",
+        {{"stream", table_->stream.name()}, {"why", MessageOf(flushed)}});
+    flushed =
+        IsOutOfMemory(flushed) ? DiskFaultError(DiskFault::kOutage, "out of memory") : flushed;
+    status_->Note(flushed).IgnoreError();
+    return;
+  }
+  ++status_->flushes;
+  status_->flush_seconds +=
+      std::chrono::duration<double>(SystemClock().SinceBoot() - start).count();
+  status_->file_bytes = store_->file_bytes();
+}
+
+bool TableFolder::EndFlush(bool waits) {
+  if (!is_flushing_ || (!waits && !has_flush_ended_)) {
+    return false;
+  }
+  thread_.Join();
+  is_flushing_ = false;
+  if (flushed_ == nullptr) {
+    return false;
+  }
+  base_ = std::exchange(flushed_, nullptr);
+  return true;
+}
+
+}  // namespace engine::inline libhalo

@@ -1,0 +1,124 @@
+// RocksDB's real files are damaged, removed and left without room, and its process is killed.
+
+#include <csignal>
+
+#include "tests/engine/tables/disk/fixture.h"
+#include "tests/support/process.h"
+#include "tests/support/seeded_random.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+namespace fs = std::filesystem;
+
+TEST_F(RocksDbTest, NoDamagedFileGivesAWrongAnswer) {
+  support::ExpectErrorLogs();
+  support::SeededRandom random;
+  ASSERT_OK(Open(tickets));
+  ASSERT_OK(Fill(*store, tickets, 300));
+  for (int round = 0; round < 12 && !HasFailure(); ++round) {
+    store.reset();
+    std::vector<fs::path> files;
+    for (const auto& entry : fs::directory_iterator(folder)) {
+      // Each second round takes a file with rows, because the others are more.
+      if (entry.file_size() > 0 && (round % 2 == 0 || entry.path().extension() == ".sst")) {
+        files.push_back(entry);
+      }
+    }
+    const fs::path file = files.at(random.Below(files.size()));
+    const auto offset = static_cast<std::streamoff>(random.Below(fs::file_size(file)));
+    SCOPED_TRACE(file.string() + " at " + std::to_string(offset));
+    if (round % 3 == 0) {
+      fs::remove(file);
+    } else if (round % 3 == 1) {
+      std::fstream(file).seekp(offset) << "damage";
+    } else {
+      fs::resize_file(file, offset);
+    }
+    ASSERT_OK(Open(tickets));
+    ASSERT_OK(Commit(*store, {tickets.Append(KeyOfNumber(round), 1)}));
+    ExpectAnswersOfMemory(tickets);
+  }
+}
+
+TEST_F(RocksDbTest, AFolderThatVanishesIsMadeAgain) {
+  support::ExpectErrorLogs();
+  ASSERT_OK(Open(tickets));
+  ASSERT_OK(Fill(*store, tickets, 200));
+  ASSERT_OK(Flush(tickets));
+  std::error_code raced;
+  do {
+    fs::remove_all(cache, raced);
+  } while (raced);
+  ASSERT_OK(Fill(*store, tickets, 200, 200));
+  ExpectAnswersOfMemory(tickets);
+  EXPECT_TRUE(fs::exists(folder + "/CURRENT"));
+}
+
+TEST_F(RocksDbTest, AFullFileSystemLosesNoWrite) {
+  support::ExpectErrorLogs();
+  const std::string mount = "mount -t tmpfs -o size=2m none . && echo mounted && exec sleep 1000";
+  ASSERT_OK_AND_ASSIGN(
+      const auto mounter,
+      support::Process::Start({.argv = {"unshare", "--map-root-user", "--mount", "sh", "-c", mount},
+                               .working_directory = directory->path()}));
+  if (const auto line = mounter->WaitForLine("mounted", support::Soon()); !line.ok()) {
+    GTEST_SKIP() << "this machine lets a test mount no file system: " << line.status();
+  }
+  const std::string small = "/proc/" + std::to_string(mounter->pid()) + "/root" + directory->path();
+  cache = small + "/cache";
+  const auto leave_free = [&](std::size_t bytes) {
+    std::ofstream(small + "/filler") << std::string(std::size_t{2} << 20, 'x');
+    fs::resize_file(small + "/filler", fs::file_size(small + "/filler") - bytes);
+  };
+  const std::unique_ptr<Store> other = OpenInMemory(tickets);
+  int keys = 0;
+  ASSERT_OK(Open(tickets));
+  store.reset();
+  leave_free(0);
+  EXPECT_THAT(Open(tickets), StatusIs(StatusCode::kUnavailable, HasSubstr("No space left")));
+  // A flush needs about 10 kB, and a compaction needs more as the table grows.
+  for (const std::size_t free_bytes : {4096, 40'000, 120'000}) {
+    fs::remove(small + "/filler");
+    ASSERT_OK(store == nullptr ? Open(tickets) : Flush(tickets));
+    leave_free(free_bytes);
+    while (store->Read([](const Reader&) {}, Freshness::kLatest, std::chrono::seconds(1)).ok()) {
+      ASSERT_OK(Fill(*other, tickets, 50, std::exchange(keys, keys + 50)));
+    }
+    fs::remove(small + "/filler");
+    ExpectAnswersOfMemory(tickets);
+  }
+  store.reset();
+}
+
+TEST_F(RocksDbTest, AKilledProcessGoesOnFromItsLastFlushAndMayCloseAfterMain) {
+  constexpr int kPairs = 1500;
+  {
+    const std::unique_ptr<Store> writer = OpenInMemory(tickets);
+    Answers answers;
+    for (int i = 0; i < kPairs; ++i) {
+      const Changes pair = {tickets.Append(KeyOfNumber(i), 1), tickets.log.Append("1 ")};
+      writer->WriteAsync([pair](const Reader&) { return pair; }, {}, answers.NewCallback());
+    }
+    ASSERT_TRUE(answers.WaitForAll());
+  }
+  // The program hangs in the middle of its replay.
+  ASSERT_OK_AND_ASSIGN(const auto killed,
+                       support::Process::Start({.argv = {HALO_DISK_PROGRAM, url, cache, "1000"}}));
+  ASSERT_OK(killed->WaitForLine("hangs", support::Soon()));
+  killed->Signal(SIGKILL);
+  ASSERT_OK(killed->Wait(support::Soon()));
+  const auto run = [&] {
+    return support::RunProcess({.argv = {HALO_DISK_PROGRAM, url, cache, "-1"}}, support::Soon());
+  };
+  ASSERT_OK_AND_ASSIGN(const support::Finished second, run());
+  EXPECT_EQ(second.exit.code, 0) << second.err;
+  EXPECT_THAT(second.out, testing::MatchesRegex("1500 tickets, 1500 logged, [5-8].. folded\n"));
+  ASSERT_OK_AND_ASSIGN(const support::Finished third, run());
+  EXPECT_EQ(third.exit.code, 0) << third.err;
+  EXPECT_THAT(third.out, testing::StartsWith("1501 tickets, 1501 logged"));
+}
+
+}  // namespace
+
+}  // namespace engine::inline libhalo
