@@ -121,3 +121,13 @@ benchmarks += [halo_worker, message_db_worker, library_bench]
 
 benchmarks += executable('read_models_bench', files('read_models.cc'), dependencies: [store_dep],
   override_options: quick_to_compile)
+
+on_disk_worker = executable('on_disk_worker', files('on_disk/worker.cc'),
+  dependencies: on_disk_dep, override_options: quick_to_compile)
+on_disk_bench = executable('on_disk_bench',
+  files('on_disk/main.cc', 'peers/connection.cc', 'targets/table.cc'),
+  cpp_args: '-DHALO_ON_DISK_WORKER="@0@"'.format(meson.current_build_dir() / 'on_disk_worker'),
+  dependencies: [postgres_support_dep, on_disk_dep], override_options: quick_to_compile)
+if rocksdb_dep.found()
+  benchmarks += [on_disk_worker, on_disk_bench]
+endif

@@ -1,0 +1,232 @@
+// Compares a table on disk with the same declarations in memory, and with look-ups in Postgres.
+// docs/reference/performance.md gives the method.
+
+#include <filesystem>
+#include <iostream>
+#include <map>
+#include <sstream>
+
+#include <absl/strings/numbers.h>
+
+#include "bench/on_disk/transfers.h"
+#include "bench/peers/connection.h"
+#include "bench/support/figures.h"
+#include "bench/support/or_die.h"
+#include "bench/targets/table.h"
+#include "tests/support/postgres.h"
+
+namespace bench {
+namespace {
+
+constexpr char kOnDiskUsage[] = R"(usage: ./dev bench on-disk [--only PART] [FLAG...]
+
+  --only near    compare replays, starts, reads and writes; a key's events lie close together
+  --only far     compare only the replay of a journal in which a key's events lie far apart
+  --only growth  compare a replay on disk with one of a tenth of the events, and none in memory
+  --events N     fill the journal with N events (10,000,000)
+  --rounds N     take the medians of N rounds (3)
+
+By default it runs near and far. It exits with 1 if a median misses its must.
+)";
+
+using Figures = std::map<std::string, double>;
+using Steps = std::vector<std::string>;
+
+// A journal, and the cache of the processes that have its table on disk.
+class DiskLedger {
+ public:
+  explicit DiskLedger(const std::string& name)
+      : url_(OrDie(support::SharedCluster().CreateDatabase(name))) {}
+
+  const std::string& url() const { return url_; }
+  Figures InMemory(const Steps& steps = {}) const { return Run("", steps); }
+  Figures OnDisk(const Steps& steps = {}) const { return Run(Cache(), steps); }
+  Figures OnEmptyDisk(const Steps& steps = {}) const {
+    std::filesystem::remove_all(Cache());
+    return OnDisk(steps);
+  }
+
+  void Fill(std::uint64_t first, std::uint64_t end, std::uint64_t gap) const {
+    std::cerr << "filling a journal with " << WithCommas(kEventsOfTransfer * end) << " events\n";
+    OnDisk({"fill", std::to_string(first), std::to_string(end), std::to_string(gap)});
+    OrDie(support::Sql(url_, "vacuum analyze"));
+    OrDie(support::Sql(url_, "checkpoint"));
+  }
+
+ private:
+  std::string Cache() const { return directory_->path() + "/cache"; }
+
+  Figures Run(const std::string& cache, const Steps& steps) const {
+    support::ProcessOptions worker{.argv = {HALO_ON_DISK_WORKER, url_, cache}};
+    worker.argv.insert(worker.argv.end(), steps.begin(), steps.end());
+    const support::Finished done = OrDie(support::RunProcess(worker, engine::Deadline::Infinite()));
+    OrDie(done.exit.code == 0 ? absl::OkStatus() : absl::InternalError(done.err));
+    Figures figures;
+    std::istringstream lines(done.out);
+    for (std::string name; lines >> name;) {
+      lines >> figures[name];
+    }
+    return figures;
+  }
+
+  const std::string url_;
+  const std::unique_ptr<support::PrivateDirectory> directory_ =
+      OrDie(support::PrivateDirectory::Make());
+};
+
+// The states of the same keys in a table of Postgres, as an event store with projections has them.
+class StatesInPostgres {
+ public:
+  StatesInPostgres(const std::string& url, std::uint64_t keys) : connection_(url), keys_(keys) {
+    connection_.Run("create table states (key text collate \"C\", state text)");
+    std::uint64_t next = 0;
+    connection_.Copy("states", [&](std::string& lines) {
+      for (; next < keys && lines.size() < 100'000; ++next) {
+        lines += KeyOfTransfer(next) + "\t" + std::string(100, 's') + "\n";
+      }
+    });
+    connection_.Run("alter table states add primary key (key)");
+    connection_.Run("vacuum analyze states");
+  }
+
+  double MicrosOfLookUp() {
+    std::vector<double> micros(5000);
+    for (double& time : micros) {
+      const std::vector<std::string> key = {KeyOfTransfer(engine::SystemRandom().Below(keys_))};
+      const engine::Duration start = engine::SystemClock().SinceBoot();
+      const bool is_found =
+          connection_.Ask("select state from states where key = $1", key).size() == 1;
+      time = std::chrono::duration<double, std::micro>(engine::SystemClock().SinceBoot() - start)
+                 .count();
+      OrDie(is_found ? absl::OkStatus() : absl::InternalError("Postgres lacks a key"));
+    }
+    return Median(micros);
+  }
+
+ private:
+  Connection connection_;
+  const std::uint64_t keys_;
+};
+
+class DiskRows {
+ public:
+  void Add(const Target& target, double on_disk, double baseline) {
+    auto row = std::ranges::find_if(rows_, [&](const Row& other) {
+      return other.target.work == target.work && other.target.baseline == target.baseline;
+    });
+    row = row == rows_.end() ? rows_.insert(row, {target, {}}) : row;
+    row->rounds.push_back({on_disk, baseline});
+  }
+  const std::vector<Row>& rows() const { return rows_; }
+
+ private:
+  std::vector<Row> rows_;
+};
+
+void AddRestarts(const DiskLedger& ledger, std::uint64_t unused_keys, DiskRows& rows) {
+  const DiskLedger empty("empty" + std::to_string(unused_keys));
+  empty.OnDisk();
+  const double of_empty = empty.OnDisk().at("open");
+  rows.Add({"`Open` after a clean stop", "an empty store's and 0.5 s", Measure::kTime, 1},
+           ledger.OnDisk({"write", std::to_string(unused_keys), "die"}).at("open"),
+           of_empty + 0.5e6);
+  rows.Add({"`Open` after a kill", "an empty store's and 3 s", Measure::kTime, 1},
+           ledger.OnDisk().at("open"), of_empty + 3e6);
+}
+
+void CompareNearEvents(std::uint64_t keys, int rounds, DiskRows& rows) {
+  using enum Measure;
+  constexpr std::uint64_t kKeysOfWriters = 1'000'000'000;
+  const DiskLedger ledger("near");
+  ledger.Fill(0, keys, 100);
+  StatesInPostgres postgres(ledger.url(), keys);
+  std::uint64_t unused_keys = keys;
+  const auto read_and_write = [&] {
+    return Steps{"read", std::to_string(keys), "write",
+                 std::to_string(unused_keys += kKeysOfWriters)};
+  };
+  for (int round = 0; round < rounds; ++round) {
+    const Figures memory = ledger.InMemory(read_and_write());
+    const Figures disk = ledger.OnEmptyDisk(read_and_write());
+    const double in_postgres = postgres.MicrosOfLookUp();
+    const auto add = [&](const char* work, const char* name, Measure measure, double must,
+                         double aim) {
+      rows.Add({work, "in memory", measure, must, aim}, disk.at(name), memory.at(name));
+    };
+    add("peak megabytes of a replay", "megabytes", kCount, 0.3, 0.15);
+    add("processor time of a replay", "processor", kTime, 1.5, 0.6);
+    add("an old key", "old", kTime, 4, 2);
+    add("a missing key", "missing", kTime, 4, 2);
+    add("a scan of 50 rows", "scan", kTime, 15, 7);
+    add("64 writers of new keys", "writes", kRate, 0.4, 0.8);
+    rows.Add({"an old key", "a look-up in Postgres", kTime, 0.6, 0.3}, disk.at("old"), in_postgres);
+    rows.Add({"a count", "a look-up in Postgres", kTime, 25, 8}, disk.at("count"), in_postgres);
+    AddRestarts(ledger, unused_keys += kKeysOfWriters, rows);
+    rows.Add({"a replay with a derived row for each key", "in memory", kTime, 2.5, 1.3},
+             ledger.OnEmptyDisk({"derived"}).at("processor"),
+             ledger.InMemory({"derived"}).at("processor"));
+  }
+}
+
+void CompareFarEvents(std::uint64_t keys, int rounds, DiskRows& rows) {
+  const DiskLedger ledger("far");
+  ledger.Fill(0, keys, keys / 10);
+  for (int round = 0; round < rounds; ++round) {
+    rows.Add({"a replay with a key's events far apart", "in memory", Measure::kTime, 4, 2},
+             ledger.OnEmptyDisk().at("processor"), ledger.InMemory().at("processor"));
+  }
+}
+
+void CompareWithATenth(std::uint64_t keys, DiskRows& rows) {
+  using enum Measure;
+  const DiskLedger ledger("growth");
+  ledger.Fill(0, keys / 10, 100);
+  const Figures tenth = ledger.OnEmptyDisk({"read", std::to_string(keys / 10)});
+  ledger.Fill(keys / 10, keys, 100);
+  const Figures all = ledger.OnEmptyDisk({"read", std::to_string(keys)});
+  rows.Add({"peak megabytes of a replay", "512", kCount, 1}, all.at("megabytes"), 512);
+  rows.Add({"peak megabytes of a replay", "a tenth of the events", kCount}, all.at("megabytes"),
+           tenth.at("megabytes"));
+  rows.Add({"processor time of a replay", "ten times that of a tenth", kTime, 2, 1.3},
+           all.at("processor"), 10 * tenth.at("processor"));
+  rows.Add({"an old key", "a tenth of the events", kTime}, all.at("old"), tenth.at("old"));
+  AddRestarts(ledger, keys, rows);
+}
+
+int RunOnDisk(const std::vector<std::string>& words) {
+  std::string only;
+  std::uint64_t events = 10'000'000;
+  int rounds = 3;
+  bool is_valid = words.size() % 2 == 0;
+  for (std::size_t i = 0; is_valid && i < words.size(); i += 2) {
+    const std::string& value = words[i + 1];
+    only = words[i] == "--only" ? value : only;
+    is_valid = (words[i] == "--only" && (value == "near" || value == "far" || value == "growth")) ||
+               (words[i] == "--events" && absl::SimpleAtoi(value, &events) && events >= 1000) ||
+               (words[i] == "--rounds" && absl::SimpleAtoi(value, &rounds) && rounds > 0);
+  }
+  if (!is_valid) {
+    std::cerr << kOnDiskUsage;
+    return 2;
+  }
+  const std::uint64_t keys = events / kEventsOfTransfer;
+  DiskRows rows;
+  if (only.empty() || only == "near") {
+    CompareNearEvents(keys, rounds, rows);
+  }
+  if (only.empty() || only == "far") {
+    CompareFarEvents(keys, rounds, rows);
+  }
+  if (only == "growth") {
+    CompareWithATenth(keys, rows);
+  }
+  std::cout << TableOf(rows.rows());
+  return std::ranges::any_of(rows.rows(), MissesMust) ? 1 : 0;
+}
+
+}  // namespace
+}  // namespace bench
+
+int main(int argc, char** argv) {
+  return bench::RunOnDisk({argv + 1, argv + argc});
+}
