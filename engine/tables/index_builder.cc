@@ -11,7 +11,8 @@ IndexBuilder::IndexBuilder(std::size_t slot, const LayerPart<IndexTree>& entries
 }
 
 // After an error it still puts every entry in its place, because the old ones point into `before`.
-absl::Status IndexBuilder::Replace(const Replacement& rows, const RowSource* below) {
+absl::Status IndexBuilder::Replace(const Replacement& rows, const RowSource* below,
+                                   SeenKeys* seen) {
   const TableRow* const former = rows.before == nullptr ? rows.lower : rows.before;
   for (const RowIndexKey& old : IndexKeysOf(former, slot_)) {
     const bool is_lost = rows.after == nullptr || !rows.after->Has(old);
@@ -27,16 +28,17 @@ absl::Status IndexBuilder::Replace(const Replacement& rows, const RowSource* bel
   absl::Status status;
   for (const RowIndexKey& own : IndexKeysOf(rows.after, slot_)) {
     if (former == nullptr || !former->Has(own)) {
-      status.Update(NoteGain(own.key, below));
+      status.Update(NoteGain(own.key, below, seen));
     }
     entries_.Insert({own.key, *rows.after});
   }
   return status;
 }
 
-absl::Status IndexBuilder::NoteGain(const std::string& key, const RowSource* below) {
+absl::Status IndexBuilder::NoteGain(const std::string& key, const RowSource* below,
+                                    SeenKeys* seen) {
   refused_ += key.empty() ? 1 : 0;
-  if (!counts_clashes_ || key.empty()) {
+  if (!counts_clashes_ || key.empty() || (seen != nullptr && seen->NoteIsNew({true, slot_}, key))) {
     return absl::OkStatus();
   }
   std::size_t others = 0;

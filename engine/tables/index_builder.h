@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include "engine/tables/layer.h"
+#include "engine/tables/seen_keys.h"
 
 namespace engine::inline libhalo {
 
@@ -36,14 +36,15 @@ class IndexBuilder {
     const TableRow* lower = nullptr;   // Or else this one lies below, and is hidden now.
     const TableRow* after = nullptr;
   };
-  absl::Status Replace(const Replacement& rows, const RowSource* below);
+  // `seen` may be null.
+  absl::Status Replace(const Replacement& rows, const RowSource* below, SeenKeys* seen = nullptr);
 
   LayerPart<IndexTree> Snapshot() { return {entries_.Snapshot(), hidden_.Snapshot()}; }
   IndexFaults SnapshotFaults() { return {clashes_.Snapshot(), refused_}; }
 
  private:
   // Call this one before a row gets the key.
-  absl::Status NoteGain(const std::string& key, const RowSource* below);
+  absl::Status NoteGain(const std::string& key, const RowSource* below, SeenKeys* seen);
   void NoteLoss(const std::string& key);
 
   const std::size_t slot_;

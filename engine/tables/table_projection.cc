@@ -96,6 +96,7 @@ void TableProjection::Reset() {
   empty.rebuilds = image_.rebuilds + 1;
   empty.folder = image_.folder;
   BeginLayer(std::move(empty), nullptr);
+  seen_ = SeenKeys();
   pieces_.clear();
   loaded_headings_.clear();
   loading_ = 0;
@@ -197,7 +198,7 @@ absl::Status TableProjection::FoldDerived(std::size_t slot, const Record& event)
 
 absl::StatusOr<TableRowPtr> TableProjection::RowBefore(std::size_t slot, const TableRow* own,
                                                        std::string_view key) {
-  if (own != nullptr || image_.layer.below == nullptr) {
+  if (own != nullptr || image_.layer.below == nullptr || seen_.NoteIsNew({false, slot}, key)) {
     return Borrow(own);
   }
   ASSIGN_OR_RETURN(TableRowPtr lower, image_.layer.below->Find(slot, key));
@@ -253,7 +254,7 @@ void TableProjection::Reindex(const TableRow* before, const TableRow* after) {
   }
   const TableRow* lower = before == nullptr ? tables_.front().FindHidden(after->key) : nullptr;
   for (IndexBuilder& index : indexes_) {
-    image_.failure.Update(index.Replace({before, lower, after}, image_.layer.below.get()));
+    image_.failure.Update(index.Replace({before, lower, after}, image_.layer.below.get(), &seen_));
   }
 }
 

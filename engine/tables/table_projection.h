@@ -34,6 +34,8 @@ class TableProjection final : public Projection {
   void BeginLayer(TableImage image, std::shared_ptr<const RowSource> below);
   // REQUIRES: it has the same rows as the present one.
   void SetBelow(std::shared_ptr<const RowSource> below) { image_.layer.below = std::move(below); }
+  // REQUIRES: it has no bytes, or there are no rows yet.
+  void SetSeenKeys(SeenKeys seen) { seen_ = std::move(seen); }
   void SetRowObserver(RowObserver observer) { observer_ = std::move(observer); }
 
  private:
@@ -59,6 +61,7 @@ class TableProjection final : public Projection {
   std::vector<RowsBuilder> tables_;  // They have the slots of TablePart.
   TableTree stopped_;
   std::list<IndexBuilder> indexes_;
+  SeenKeys seen_;
   RowObserver observer_;
   Position published_ = Position::kBeforeFirst;  // No image has a row that lies after this.
   std::set<std::string> loaded_headings_;

@@ -1,5 +1,6 @@
 #include "engine/tables/disk/disk_projection.h"
 
+#include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "engine/tables/disk/disk_tables.h"
 #include "engine/tables/disk/table_folder.h"
@@ -11,9 +12,16 @@ namespace {
 
 // The layers have half of the memory. That holds the active layer, the frozen one and its batch.
 constexpr std::size_t kLayersInMemory = 6;
+// A replay from the first record takes this part of the memory too, for its SeenKeys.
+constexpr std::size_t kFiltersInMemory = 8;
+constexpr std::size_t kLargestFilterBytes = std::size_t{64} << 20;
 // These estimate what a row takes in a layer, apart from its key and its state.
 constexpr std::size_t kBytesOfRow = 400;
 constexpr std::size_t kBytesOfIndexEntry = 200;
+
+std::size_t ShareOfMemory(const TableSpec& table) {
+  return table.disk->memory / table.disk->streams.size();
+}
 
 TableImage ImageWithFolder(TableSpecPtr table, std::uint64_t build, const TableFolder& folder) {
   TableImage image(std::move(table), build);
@@ -25,7 +33,7 @@ class DiskProjection final : public Projection {
  public:
   DiskProjection(const TableSpecPtr& table, std::uint64_t build, LockedFolder folder)
       : table_(table),
-        max_layer_bytes_(table->disk->memory / kLayersInMemory / table->disk->streams.size()),
+        max_layer_bytes_(ShareOfMemory(*table) / kLayersInMemory),
         folder_(table, build, std::move(folder)),
         layers_(ImageWithFolder(table, build, folder_)) {
     layers_.SetRowObserver(std::bind_front(&DiskProjection::Weigh, this));
@@ -53,6 +61,11 @@ class DiskProjection final : public Projection {
 
   // A write has tried only the states at its end with the codec, so a layer ends with a write.
   absl::Status Apply(const Record& record) override {
+    if (is_replaying_ &&
+        GUARD("disk.filter-of-all-keys", place_.cursor.position == Position::kBeforeFirst)) {
+      layers_.SetSeenKeys(
+          SeenKeys(std::min(ShareOfMemory(*table_) / kFiltersInMemory, kLargestFilterBytes)));
+    }
     TakeNewBase(/*waits=*/false);
     RETURN_IF_ERROR(record.tx != place_.tx && IsFull() ? Freeze() : Fault());
     if (absl::Status applied = layers_.Apply(record); !applied.ok()) {
@@ -69,8 +82,9 @@ class DiskProjection final : public Projection {
     RETURN_IF_ERROR(IsFull() ? Freeze() : absl::OkStatus());
     TakeNewBase(/*waits=*/true);
     // This builds the indexes, which can read the disk.
-    RETURN_IF_ERROR(AsStop(layers_.PublishImage()->failure));
-    return Fault();
+    const absl::Status failure = layers_.PublishImage()->failure;
+    layers_.SetSeenKeys(SeenKeys());
+    return failure.ok() ? Fault() : AsStop(failure);
   }
 
   std::shared_ptr<const ProjectionImage> Publish() override {
