@@ -8,8 +8,7 @@
 
 #include <absl/strings/numbers.h>
 
-#include "bench/on_disk/transfers.h"
-#include "bench/peers/connection.h"
+#include "bench/on_disk/journal_filler.h"
 #include "bench/support/figures.h"
 #include "bench/support/or_die.h"
 #include "bench/targets/table.h"
@@ -29,14 +28,22 @@ constexpr char kOnDiskUsage[] = R"(usage: ./dev bench on-disk [--only PART] [FLA
 By default it runs near and far. It exits with 1 if a median misses its must.
 )";
 
+constexpr std::uint64_t kNearGap = 100;
+
 using Figures = std::map<std::string, double>;
 using Steps = std::vector<std::string>;
 
 // A journal, and the cache of the processes that have its table on disk.
 class DiskLedger {
  public:
-  explicit DiskLedger(const std::string& name)
-      : url_(OrDie(support::SharedCluster().CreateDatabase(name))) {}
+  DiskLedger(const std::string& name, std::uint64_t keys, std::uint64_t gap)
+      : url_(OrDie(support::SharedCluster().CreateDatabase(name))) {
+    OnDisk();
+    if (keys > 0) {
+      std::cerr << "filling a journal with " << WithCommas(kEventsOfTransfer * keys) << " events\n";
+      JournalFiller(url_).Fill(keys, gap);
+    }
+  }
 
   const std::string& url() const { return url_; }
   Figures InMemory(const Steps& steps = {}) const { return Run("", steps); }
@@ -44,13 +51,6 @@ class DiskLedger {
   Figures OnEmptyDisk(const Steps& steps = {}) const {
     std::filesystem::remove_all(Cache());
     return OnDisk(steps);
-  }
-
-  void Fill(std::uint64_t first, std::uint64_t end, std::uint64_t gap) const {
-    std::cerr << "filling a journal with " << WithCommas(kEventsOfTransfer * end) << " events\n";
-    OnDisk({"fill", std::to_string(first), std::to_string(end), std::to_string(gap)});
-    OrDie(support::Sql(url_, "vacuum analyze"));
-    OrDie(support::Sql(url_, "checkpoint"));
   }
 
  private:
@@ -124,8 +124,7 @@ class DiskRows {
 };
 
 void AddRestarts(const DiskLedger& ledger, std::uint64_t unused_keys, DiskRows& rows) {
-  const DiskLedger empty("empty" + std::to_string(unused_keys));
-  empty.OnDisk();
+  const DiskLedger empty("empty" + std::to_string(unused_keys), 0, 0);
   const double of_empty = empty.OnDisk().at("open");
   rows.Add({"`Open` after a clean stop", "an empty store's and 0.5 s", Measure::kTime, 1},
            ledger.OnDisk({"write", std::to_string(unused_keys), "die"}).at("open"),
@@ -137,8 +136,7 @@ void AddRestarts(const DiskLedger& ledger, std::uint64_t unused_keys, DiskRows& 
 void CompareNearEvents(std::uint64_t keys, int rounds, DiskRows& rows) {
   using enum Measure;
   constexpr std::uint64_t kKeysOfWriters = 1'000'000'000;
-  const DiskLedger ledger("near");
-  ledger.Fill(0, keys, 100);
+  const DiskLedger ledger("near", keys, kNearGap);
   StatesInPostgres postgres(ledger.url(), keys);
   std::uint64_t unused_keys = keys;
   const auto read_and_write = [&] {
@@ -169,8 +167,7 @@ void CompareNearEvents(std::uint64_t keys, int rounds, DiskRows& rows) {
 }
 
 void CompareFarEvents(std::uint64_t keys, int rounds, DiskRows& rows) {
-  const DiskLedger ledger("far");
-  ledger.Fill(0, keys, keys / 10);
+  const DiskLedger ledger("far", keys, keys / 10);
   for (int round = 0; round < rounds; ++round) {
     rows.Add({"a replay with a key's events far apart", "in memory", Measure::kTime, 4, 2},
              ledger.OnEmptyDisk().at("processor"), ledger.InMemory().at("processor"));
@@ -179,10 +176,9 @@ void CompareFarEvents(std::uint64_t keys, int rounds, DiskRows& rows) {
 
 void CompareWithATenth(std::uint64_t keys, DiskRows& rows) {
   using enum Measure;
-  const DiskLedger ledger("growth");
-  ledger.Fill(0, keys / 10, 100);
-  const Figures tenth = ledger.OnEmptyDisk({"read", std::to_string(keys / 10)});
-  ledger.Fill(keys / 10, keys, 100);
+  const Figures tenth =
+      DiskLedger("tenth", keys / 10, kNearGap).OnEmptyDisk({"read", std::to_string(keys / 10)});
+  const DiskLedger ledger("growth", keys, kNearGap);
   const Figures all = ledger.OnEmptyDisk({"read", std::to_string(keys)});
   rows.Add({"peak megabytes of a replay", "512", kCount, 1}, all.at("megabytes"), 512);
   rows.Add({"peak megabytes of a replay", "a tenth of the events", kCount}, all.at("megabytes"),

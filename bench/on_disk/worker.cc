@@ -3,11 +3,10 @@
 // Opens the ledger in a process of its own, takes the steps, and prints a name and a figure on each
 // line. With an empty CACHE the table is in memory. The steps are:
 //
-//   derived              declare the derived table too
-//   fill FIRST END GAP   write those transfers, with GAP others between two events of one
-//   read KEYS            time look-ups, scans and counts among so many transfers
-//   write FIRST          count the writes of 64 threads, each of a new transfer from FIRST on
-//   die                  end without closing the store
+//   derived       declare the derived table too
+//   read KEYS     time look-ups, scans and counts among so many transfers
+//   write FIRST   count the writes of 64 threads, each of a new transfer from FIRST on
+//   die           end without closing the store
 
 #include <algorithm>
 #include <cstdlib>
@@ -26,7 +25,6 @@ namespace bench {
 namespace {
 
 constexpr int kWritingThreads = 64;
-constexpr std::size_t kEventsOfFillingWrite = 5000;
 constexpr engine::Duration kWritingTime = std::chrono::seconds(2);
 
 double MicrosNow() {
@@ -50,28 +48,6 @@ void PrintUsageOfProcess() {
 
 void Require(bool is_right) {
   OrDie(is_right ? absl::OkStatus() : absl::InternalError("an answer is wrong"));
-}
-
-void FillTransfers(engine::Store& store, const Transfers& ledger, std::uint64_t first,
-                   std::uint64_t end, std::uint64_t gap) {
-  engine::Changes changes;
-  const auto write = [&] {
-    OrDie(store.Write([&](const engine::Reader&) { return changes; }).status());
-    changes.clear();
-  };
-  for (std::uint64_t turn = first; turn < end + (kEventsOfTransfer - 1) * gap; ++turn) {
-    for (std::uint64_t step = 0; step < kEventsOfTransfer; ++step) {
-      if (turn >= first + step * gap && turn - step * gap < end) {
-        const std::uint64_t number = turn - step * gap;
-        changes.push_back(
-            ledger.table.Append(KeyOfTransfer(number), EventOfTransfer(number, step == 0)));
-      }
-    }
-    if (changes.size() >= kEventsOfFillingWrite) {
-      write();
-    }
-  }
-  write();
 }
 
 // Each question has a cached Read of its own, and gets the key of a random transfer from `first`
@@ -146,13 +122,10 @@ int RunWorker(const std::vector<std::string>& words) {
   PrintFigure("open", MicrosNow() - start);
   PrintUsageOfProcess();
   for (std::size_t i = 2; i < words.size(); ++i) {
-    const auto number = [&](std::size_t place) { return std::stoull(words.at(i + place)); };
-    if (words[i] == "fill") {
-      FillTransfers(*store, ledger, number(1), number(2), number(3));
-    } else if (words[i] == "read") {
-      TimeReads(*store, ledger, number(1));
+    if (words[i] == "read") {
+      TimeReads(*store, ledger, std::stoull(words.at(i + 1)));
     } else if (words[i] == "write") {
-      TimeWrites(*store, ledger, number(1));
+      TimeWrites(*store, ledger, std::stoull(words.at(i + 1)));
     } else if (words[i] == "die") {
       std::_Exit(0);
     }
