@@ -15,6 +15,8 @@
 namespace engine::inline libhalo {
 namespace {
 
+constexpr Duration kRebuildLogInterval = std::chrono::seconds(2);
+
 // Brings `whole` to the cursor of `partial`, and fails with kDataLoss unless they agree there.
 absl::Status CompleteBackfill(FollowedStream& whole, const FollowedStream& partial,
                               const std::vector<Record>& folded_meanwhile) {
@@ -86,6 +88,12 @@ absl::Status Follower::Refold(Journal& journal, Deadline deadline,
   for (std::size_t i = 0; i < empty.size(); ++i) {
     empty[i].needs_all_rows = needs_all_rows[i];
   }
+  options.progress = [next = Deadline::After(kRebuildLogInterval)](std::uint64_t rows) mutable {
+    if (next.HasPassed()) {
+      next = Deadline::After(kRebuildLogInterval);
+      Log(Severity::kInfo, "replaying for a rebuild", {{"rows", rows}});
+    }
+  };
   StreamLoader loader(std::move(empty));
   absl::Status status = loader.Replay(journal, options);
   std::vector<FollowedStream> loaded = std::move(loader).TakeStreams();
