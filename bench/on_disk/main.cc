@@ -23,6 +23,7 @@ constexpr char kOnDiskUsage[] = R"(usage: ./dev bench on-disk [--only PART] [FLA
   --only far     compare only the replay of a journal in which a key's events lie far apart
   --only growth  compare a replay on disk with one of a tenth of the events, and none in memory
   --events N     fill the journal with N events (10,000,000)
+  --cgroup DIR   run the processes of the part growth in that control group, to limit their memory
   --rounds N     take the medians of N rounds (3)
 
 By default it runs near and far. It exits with 1 if a median misses its must.
@@ -36,8 +37,9 @@ using Steps = std::vector<std::string>;
 // A journal, and the cache of the processes that have its table on disk.
 class DiskLedger {
  public:
-  DiskLedger(const std::string& name, std::uint64_t keys, std::uint64_t gap)
-      : url_(OrDie(support::SharedCluster().CreateDatabase(name))) {
+  DiskLedger(const std::string& name, std::uint64_t keys, std::uint64_t gap,
+             std::string cgroup = "")
+      : url_(OrDie(support::SharedCluster().CreateDatabase(name))), cgroup_(std::move(cgroup)) {
     OnDisk();
     if (keys > 0) {
       std::cerr << "filling a journal with " << WithCommas(kEventsOfTransfer * keys) << " events\n";
@@ -59,6 +61,10 @@ class DiskLedger {
   Figures Run(const std::string& cache, const Steps& steps) const {
     support::ProcessOptions worker{.argv = {HALO_ON_DISK_WORKER, url_, cache}};
     worker.argv.insert(worker.argv.end(), steps.begin(), steps.end());
+    if (!cgroup_.empty()) {
+      worker.argv.insert(worker.argv.begin(),
+                         {"sh", "-c", R"(echo $$ >"$0/cgroup.procs" && exec "$@")", cgroup_});
+    }
     const support::Finished done = OrDie(support::RunProcess(worker, engine::Deadline::Infinite()));
     OrDie(done.exit.code == 0 ? absl::OkStatus() : absl::InternalError(done.err));
     Figures figures;
@@ -70,6 +76,7 @@ class DiskLedger {
   }
 
   const std::string url_;
+  const std::string cgroup_;
   const std::unique_ptr<support::PrivateDirectory> directory_ =
       OrDie(support::PrivateDirectory::Make());
 };
@@ -174,11 +181,11 @@ void CompareFarEvents(std::uint64_t keys, int rounds, DiskRows& rows) {
   }
 }
 
-void CompareWithATenth(std::uint64_t keys, DiskRows& rows) {
+void CompareWithATenth(std::uint64_t keys, const std::string& cgroup, DiskRows& rows) {
   using enum Measure;
-  const Figures tenth =
-      DiskLedger("tenth", keys / 10, kNearGap).OnEmptyDisk({"read", std::to_string(keys / 10)});
-  const DiskLedger ledger("growth", keys, kNearGap);
+  const Figures tenth = DiskLedger("tenth", keys / 10, kNearGap, cgroup)
+                            .OnEmptyDisk({"read", std::to_string(keys / 10)});
+  const DiskLedger ledger("growth", keys, kNearGap, cgroup);
   const Figures all = ledger.OnEmptyDisk({"read", std::to_string(keys)});
   rows.Add({"peak megabytes of a replay", "512", kCount, 1}, all.at("megabytes"), 512);
   rows.Add({"peak megabytes of a replay", "a tenth of the events", kCount}, all.at("megabytes"),
@@ -191,13 +198,16 @@ void CompareWithATenth(std::uint64_t keys, DiskRows& rows) {
 
 int RunOnDisk(const std::vector<std::string>& words) {
   std::string only;
+  std::string cgroup;
   std::uint64_t events = 10'000'000;
   int rounds = 3;
   bool is_valid = words.size() % 2 == 0;
   for (std::size_t i = 0; is_valid && i < words.size(); i += 2) {
     const std::string& value = words[i + 1];
     only = words[i] == "--only" ? value : only;
-    is_valid = (words[i] == "--only" && (value == "near" || value == "far" || value == "growth")) ||
+    cgroup = words[i] == "--cgroup" ? value : cgroup;
+    is_valid = words[i] == "--cgroup" ||
+               (words[i] == "--only" && (value == "near" || value == "far" || value == "growth")) ||
                (words[i] == "--events" && absl::SimpleAtoi(value, &events) && events >= 1000) ||
                (words[i] == "--rounds" && absl::SimpleAtoi(value, &rounds) && rounds > 0);
   }
@@ -214,7 +224,7 @@ int RunOnDisk(const std::vector<std::string>& words) {
     CompareFarEvents(keys, rounds, rows);
   }
   if (only == "growth") {
-    CompareWithATenth(keys, rows);
+    CompareWithATenth(keys, cgroup, rows);
   }
   std::cout << TableOf(rows.rows());
   return std::ranges::any_of(rows.rows(), MissesMust) ? 1 : 0;
