@@ -32,6 +32,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/freshness.h"
 #include "engine/health.h"
+#include "engine/job.h"
 #include "engine/outcome.h"
 #include "engine/postgres/options.h"
 #include "engine/reader.h"
@@ -135,16 +136,6 @@ struct WriteResult {
   bool has_changes = true;
 };
 
-// Work that one process at a time does, under a lease. Thread-safe. It keeps its store open.
-// Destruction ends the term, waits for the work, and releases the lease.
-class Job {
- public:
-  virtual ~Job() = default;
-  virtual bool is_leading() const = 0;
-  // Returns how the last attempt in this process ended. Failures are logged too.
-  virtual absl::Status status() const = 0;
-};
-
 // Private to Halo: a write without the type of its result.
 struct TypelessWrite {
   std::function<Decision(const Reader&)> decide;
@@ -152,12 +143,6 @@ struct TypelessWrite {
   // These two are empty if the result has no codec.
   std::function<std::string()> save_result = {};
   std::function<absl::Status(std::string_view)> load_result = {};
-};
-
-struct JobOptions {
-  // A job without a checkpoint skips the events that exist, instead of beginning with the first.
-  // Starting it then blocks, and fails as Write does.
-  bool starts_at_end = false;
 };
 
 // Thread-safe. Destruction closes the store, unless a subscription or a job keeps it open. Closing
@@ -295,7 +280,7 @@ class Store {
   // Passes each event of the stream to `react`, in the process that holds the lease `NAME/STREAM`.
   // Its changes commit with a checkpoint, so each event takes effect exactly once, also across
   // crashes and restores. `react` runs as Write's function does, and sees its changes for all
-  // earlier events. An event that it refuses is tried again every second, and never skipped.
+  // earlier events. An event that it refuses is tried again after a pause, and never skipped.
   using React = std::function<Decision(const Reader& state, const Record& event)>;
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> SubscribeAsLeader(const std::string& name,
                                                                        const Stream& events,
@@ -304,19 +289,35 @@ class Store {
 
   // Passes each page of the stream's events to `send`, in the process that holds the lease
   // `NAME/STREAM`, and then commits a checkpoint. So each event is sent at least once, in order.
-  // `send` may block and call the store, and must return soon after the term has ended. A page that
-  // it fails is sent again every second.
+  // `send` may block and call the store, and must return soon after the term has ended. After a
+  // page that it fails, it gets the first half of that page.
   using Send = std::function<absl::Status(const std::vector<Record>& events, Term& term)>;
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> RunOutbox(const std::string& name,
                                                                const Stream& events, Send send,
                                                                JobOptions options = {});
+
+  // Works as the other RunOutbox, but `send` takes one event. After a failure the outbox goes on
+  // with that event, and it commits its checkpoint at least once a second.
+  using SendOne = std::function<absl::Status(const Record& event, Term& term)>;
+  template <SendsOneEvent Function>
+  [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> RunOutbox(const std::string& name,
+                                                               const Stream& events, Function send,
+                                                               JobOptions options = {}) {
+    return RunOutboxOfEvents(name, {events}, std::move(send), options);
+  }
 
   // Makes the job of SubscribeAsLeader or RunOutbox go on from `after`, in whichever process it
   // runs. Fails with kNotFound if no process has started that job, and as Subscription::Next does
   // if the stream does not have that checkpoint.
   absl::Status ResetJob(const std::string& name, const Stream& events, Checkpoint after = {});
 
-  // These three work on several streams, whose events come in the order of a MergedSubscription.
+  // Returns how far that job has come in one of its streams. Fails as ResetJob does.
+  absl::StatusOr<Checkpoint> JobCheckpoint(const std::string& name, const Stream& events);
+  // Moves that job past one event, and leaves its place in its other streams. Fails as ResetJob
+  // does, and with kFailedPrecondition unless the event is the job's next one in this stream.
+  absl::Status SkipEvent(const std::string& name, const Stream& events, Position event);
+
+  // These four work on several streams, whose events come in the order of a MergedSubscription.
   // The lease is `NAME/A.B`, with the streams' names in the order of their numbers. The job keeps
   // its place in each stream if a later release gives it another list.
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> SubscribeAsLeader(const std::string& name,
@@ -326,6 +327,13 @@ class Store {
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> RunOutbox(const std::string& name,
                                                                std::vector<Stream> events,
                                                                Send send, JobOptions options = {});
+  template <SendsOneEvent Function>
+  [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> RunOutbox(const std::string& name,
+                                                               std::vector<Stream> events,
+                                                               Function send,
+                                                               JobOptions options = {}) {
+    return RunOutboxOfEvents(name, std::move(events), std::move(send), options);
+  }
   absl::Status ResetJob(const std::string& name, std::vector<Stream> events,
                         const MergedCheckpoint& after = {});
 
@@ -392,6 +400,9 @@ class Store {
   absl::StatusOr<Stream::Definition::State> FoldAsOf(const Stream& table, std::string_view key,
                                                      const AsOf& point,
                                                      std::optional<Duration> timeout);
+  absl::StatusOr<std::unique_ptr<Job>> RunOutboxOfEvents(const std::string& name,
+                                                         std::vector<Stream> events, SendOne send,
+                                                         JobOptions options);
   absl::StatusOr<WriteResult> Commit(const TypelessWrite& write, const WriteOptions& options);
   void CommitAsync(TypelessWrite write, const WriteOptions& options,
                    Callback<absl::StatusOr<WriteResult>> done);

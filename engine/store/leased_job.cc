@@ -23,7 +23,10 @@ LeasedJob::LeasedJob(std::shared_ptr<StoreCore> core, JobList::Claim claim,
       elector_(core_->runtime().Elect({.lease = lease, .ttl = core_->options().lease_ttl},
                                       [this, work = std::move(work)](Term& term) {
                                         shared_.reset();
-                                        Share(term, absl::OkStatus());
+                                        // A subscriber soon reports its first attempt.
+                                        if (!is_subscriber_) {
+                                          Share(term, absl::OkStatus());
+                                        }
                                         const Callbacks::FenceScope fenced(&core_->callbacks(),
                                                                            term.fence());
                                         work(*this, term);

@@ -1,13 +1,11 @@
 // The jobs that follow streams from a stored checkpoint: SubscribeAsLeader and RunOutbox.
 
-#include <absl/strings/str_format.h>
-
 #include "engine/base/guard.h"
-#include "engine/base/status_message.h"
+#include "engine/base/logging.h"
 #include "engine/store/call.h"
-#include "engine/store/fetch.h"
+#include "engine/store/job_checkpoint.h"
+#include "engine/store/job_pace.h"
 #include "engine/store/leased_job.h"
-#include "engine/store/own_streams.h"
 #include "engine/store/past.h"
 #include "engine/store/subscription.h"
 #include "engine/store/write.h"
@@ -16,7 +14,10 @@
 namespace engine::inline libhalo {
 namespace {
 
-constexpr Duration kReactionRetryPause = std::chrono::seconds(1);
+// A job that waits looks so often whether somebody has moved its checkpoint.
+constexpr Duration kCheckpointPollInterval = std::chrono::seconds(1);
+// An outbox that sends single events commits its checkpoint after this time.
+constexpr Duration kSendingTime = std::chrono::seconds(1);
 // A transaction takes no more events after this many bytes or this much time, because all other
 // writers wait for it.
 constexpr std::size_t kReactionBytes = std::size_t{256} << 10;
@@ -24,72 +25,6 @@ constexpr Duration kReactionTime = std::chrono::milliseconds(20);
 constexpr std::size_t kCheckpointBytes = RowCost(128, 64);
 // The destruction of a job waits for the transaction under way.
 constexpr Duration kReactionTimeout = std::chrono::seconds(5);
-
-// In the stored format, a job has one row with a Checkpoint for each of its streams.
-struct StoredCheckpoint {
-  std::string KeyOf(const Stream& stream) const { return job + "/" + stream.name(); }
-
-  std::vector<std::string> Keys() const {
-    std::vector<std::string> keys;
-    keys.reserve(streams.size());
-    for (const Stream& stream : streams) {
-      keys.push_back(KeyOf(stream));
-    }
-    return keys;
-  }
-
-  MergedCheckpoint Get(const Reader& state) const {
-    MergedCheckpoint checkpoint;
-    for (const Stream& stream : streams) {
-      checkpoint.Set(stream.id(), state.Get(CheckpointTable(), KeyOf(stream)));
-    }
-    return checkpoint;
-  }
-
-  bool IsSet(const Reader& state) const {
-    return std::ranges::all_of(streams, [&](const Stream& stream) {
-      return state.Find(CheckpointTable(), KeyOf(stream)) != nullptr;
-    });
-  }
-
-  absl::Status Put(ViewReader& state, const MergedCheckpoint& checkpoint) const {
-    return state.Decide([&] {
-      Changes changes;
-      for (const Stream& stream : streams) {
-        const Checkpoint* stored = state.Find(CheckpointTable(), KeyOf(stream));
-        if (const Checkpoint next = checkpoint.Of(stream.id()); !stored || *stored != next) {
-          changes.push_back(CheckpointTable().Put(KeyOf(stream), next.ToString()));
-        }
-      }
-      return changes;
-    });
-  }
-
-  absl::Status PutUnlessSet(ViewReader& state,
-                            absl::FunctionRef<Checkpoint(const Stream&)> start_in) const {
-    MergedCheckpoint checkpoint;
-    for (const Stream& stream : streams) {
-      const Checkpoint* stored = state.Find(CheckpointTable(), KeyOf(stream));
-      checkpoint.Set(stream.id(), stored == nullptr ? start_in(stream) : *stored);
-    }
-    return Put(state, checkpoint);
-  }
-
-  std::string Describe(const Record& event) const {
-    return absl::StrFormat("event %d of %s", Raw(event.position),
-                           std::ranges::find(streams, event.stream, &Stream::id)->name());
-  }
-
-  std::string job;
-  std::vector<Stream> streams;
-  std::string lease = {};
-};
-
-// A job has no checkpoint before its first commit. So that ResetJob in another process knows the
-// job even then, its leader puts a row with this key into KeyValue.
-std::string StartMarkOf(const std::string& checkpoint) {
-  return "job-started/" + checkpoint;
-}
 
 std::vector<std::uint64_t> HistoriesOf(const std::vector<Stream>& streams, const View& view) {
   std::vector<std::uint64_t> histories;
@@ -138,9 +73,15 @@ struct TermProgress {
   bool has_marked_start = false;
 };
 
-// It has either `react` or `send`.
+// The function has handled the first `count` events, and then perhaps failed.
+struct Sent {
+  std::size_t count = 0;
+  absl::Status failure = {};
+};
+
+// It has one of the three functions.
 struct Subscriber {
-  void operator()(LeasedJob& job, Term& term) const {
+  void operator()(LeasedJob& job, Term& term) {
     absl::Status status;
     TermProgress progress;
     while (term.valid() && !IsFenced(status)) {
@@ -148,13 +89,33 @@ struct Subscriber {
       const absl::StatusOr<bool> had_events = CommitPage(*view, term, progress);
       status = had_events.status();
       job.Report(term, status);
-      if (!had_events.ok()) {
-        term.WaitUntilEnded(Deadline::After(kReactionRetryPause));
-      } else if (!*had_events) {
-        WaitForEvents(*view, term);
+      if (had_events.ok()) {
+        pace.NoteProgress();
+        if (!*had_events) {
+          WaitForEvents(*view, term);
+        }
+      } else if (Pause(pace.PauseAfter(status, options), term) &&
+                 GUARD_AGAINST("library.hands-over", pace.should_hand_over())) {
+        return;  // Its error stays visible until an attempt succeeds.
       }
     }
     job.Report(term, absl::OkStatus());  // The next leader reports what still fails.
+  }
+
+  // Returns false if it has ended early, because the term has ended or the checkpoint has moved.
+  bool Pause(Duration pause, Term& term) const {
+    const auto checkpoint = [this] {
+      const ViewPtr view = core.runtime().main().Last();
+      return stored.Get(ViewReader(core.declared(), *view));
+    };
+    const MergedCheckpoint before = checkpoint();
+    for (; pause > Duration::zero(); pause -= kCheckpointPollInterval) {
+      if (term.WaitUntilEnded(Deadline::After(std::min(pause, kCheckpointPollInterval))) ||
+          checkpoint() != before) {
+        return false;
+      }
+    }
+    return true;
   }
 
   // A restore or ResetJob can rewind the checkpoint and leave the events as they are.
@@ -162,12 +123,12 @@ struct Subscriber {
     const Term::Signal signal = term.OnEnd([this] { core.timers().CheckConditions(); });
     Await<bool>([&](const auto& done) {
       core.AfterChange(
-          stored.streams, seen, Deadline::After(kReactionRetryPause), [done] { done(true); },
+          stored.streams, seen, Deadline::After(kCheckpointPollInterval), [done] { done(true); },
           &term);
     }).IgnoreError();
   }
 
-  absl::StatusOr<bool> CommitPage(const View& view, Term& term, TermProgress& progress) const {
+  absl::StatusOr<bool> CommitPage(const View& view, Term& term, TermProgress& progress) {
     RETURN_IF_ERROR(CheckHealthy(view));
     const WriteOptions fenced = {.fence = term.fence(), .timeout = kReactionTimeout};
     const ViewReader seen(core.declared(), view);
@@ -178,7 +139,7 @@ struct Subscriber {
       return true;
     }
     if (!progress.has_marked_start && !stored.IsSet(seen)) {
-      RETURN_IF_ERROR(MarkStart());
+      RETURN_IF_ERROR(MarkStart(view, after));
       progress.has_marked_start = true;
     }
     ASSIGN_OR_RETURN(const std::vector<Record>* unhandled,
@@ -187,8 +148,9 @@ struct Subscriber {
     if (events.empty()) {
       return false;
     }
-    if (send) {
-      RETURN_IF_ERROR(Send(events, term));
+    const Sent sent = react ? Sent() : send ? SendPage(events, term) : SendEach(events, term);
+    if (sent.count == 0) {
+      RETURN_IF_ERROR(sent.failure);
     }
     // The events were read without the lock. If they are outdated, the next page replaces them.
     const auto body = [&](ViewReader& state) -> absl::Status {
@@ -198,7 +160,7 @@ struct Subscriber {
           !GUARD("library.reacts-once", stored.Get(state) == after)) {
         return absl::OkStatus();
       }
-      ASSIGN_OR_RETURN(const std::size_t count, send ? events.size() : ReactTo(events, state));
+      ASSIGN_OR_RETURN(const std::size_t count, react ? ReactTo(events, state) : sent.count);
       MergedCheckpoint done = after;
       for (const Record& event : std::span(events).first(count)) {
         done.Pass(event);
@@ -206,6 +168,10 @@ struct Subscriber {
       return stored.Put(state, done);
     };
     RETURN_IF_ERROR(CommitWrite(core, body, fenced).status());
+    if (!sent.failure.ok()) {
+      pace.NoteProgress();
+      return sent.failure;
+    }
     return true;
   }
 
@@ -226,7 +192,15 @@ struct Subscriber {
     return CommitWrite(core, begin, fenced).status();
   }
 
-  absl::Status MarkStart() const {
+  // A job that has merely been renamed repeats all its work, so the log tells of that.
+  absl::Status MarkStart(const View& view, const MergedCheckpoint& after) const {
+    for (const Stream& stream : stored.streams) {
+      if (const std::uint64_t events = Raw(view.Find(stream.id())->position);
+          events > 0 && after.Of(stream.id()) == Checkpoint()) {
+        Log(Severity::kInfo, "a new job begins with the events that exist",
+            {{"job", stored.job}, {"stream", stream.name()}, {"events", events}});
+      }
+    }
     for (const std::string& key : stored.Keys()) {
       RETURN_IF_ERROR(core.runtime().engine().key_value().Put(StartMarkOf(key), "", std::nullopt,
                                                               Deadline::After(kReactionTimeout)));
@@ -234,13 +208,32 @@ struct Subscriber {
     return absl::OkStatus();
   }
 
-  absl::Status Send(const std::vector<Record>& events, Term& term) const {
-    const absl::Status sent = RunUserCode(AllowedCalls::kAll, [&] { return send(events, term); });
-    if (GUARD("library.outbox", sent.ok())) {
-      return absl::OkStatus();
+  Sent SendPage(const std::vector<Record>& events, Term& term) {
+    const std::span first = std::span(events).first(std::min(events.size(), pace.page_limit()));
+    const absl::Status status = RunUserCode(AllowedCalls::kAll, [&] {
+      return first.size() == events.size() ? send(events, term)
+                                           : send({first.begin(), first.end()}, term);
+    });
+    if (GUARD("library.outbox", status.ok())) {
+      return {first.size()};
     }
-    return {sent.code(),
-            "the page from " + stored.Describe(events.front()) + ": " + MessageOf(sent)};
+    pace.NoteFailedPage(first.size());
+    return {0, FailureAt("the page from " + stored.Describe(events.front()), status)};
+  }
+
+  Sent SendEach(const std::vector<Record>& events, Term& term) const {
+    const Deadline until = Deadline::After(kSendingTime);
+    Sent sent;
+    for (; sent.count < events.size() && term.valid() && !until.HasPassed(); ++sent.count) {
+      const Record& event = events[sent.count];
+      const absl::Status status =
+          RunUserCode(AllowedCalls::kAll, [&] { return send_one(event, term); });
+      if (!GUARD("library.outbox-of-events", status.ok())) {
+        sent.failure = FailureAt(stored.Describe(event), status);
+        break;
+      }
+    }
+    return sent;
   }
 
   // Returns how many events it has taken. A refused event ends the transaction. It is the first of
@@ -255,7 +248,7 @@ struct Subscriber {
         if (count > 0) {
           break;
         }
-        return absl::Status(status.code(), stored.Describe(event) + ": " + MessageOf(status));
+        return FailureAt(stored.Describe(event), status);
       }
       ++count;
       if (state.bytes() >= kReactionBytes || until.HasPassed()) {
@@ -270,27 +263,18 @@ struct Subscriber {
   JobOptions options;
   Store::React react = {};
   Store::Send send = {};
-  Timestamp skips_through =
-      {};  // With `starts_at_end`, the time of the newest record at the start.
+  Store::SendOne send_one = {};
+  // With `starts_at_end`, this is the time of the newest record at the start.
+  Timestamp skips_through = {};
+  JobPace pace = {};
 };
-
-absl::StatusOr<StoredCheckpoint> CheckpointOfJob(StoreCore& core, const std::string& name,
-                                                 std::vector<Stream> events) {
-  RETURN_IF_ERROR(CheckSubscribed(core, events));
-  std::string lease = name;
-  for (const Stream& stream : events) {
-    if (!stream.definition().holds_events) {
-      return absl::InvalidArgumentError("stream " + stream.name() +
-                                        " holds states, which compaction could remove unseen");
-    }
-    lease += (&stream == &events.front() ? "/" : ".") + stream.name();
-  }
-  RETURN_IF_ERROR(LeasedJob::CheckStart(core, lease));
-  return StoredCheckpoint{name, std::move(events), std::move(lease)};
-}
 
 absl::StatusOr<std::unique_ptr<Job>> StartSubscriber(const std::shared_ptr<StoreCore>& core,
                                                      Subscriber subscriber) {
+  if (const Duration pause = subscriber.options.longest_pause;
+      pause <= Duration::zero() || pause > std::chrono::hours(24)) {
+    return absl::InvalidArgumentError("a job's longest_pause must be positive, and at most a day");
+  }
   // Two jobs with one checkpoint would each get only some of the events.
   std::vector<std::string> names = subscriber.stored.Keys();
   names.push_back(subscriber.stored.lease);
@@ -308,54 +292,6 @@ absl::StatusOr<std::unique_ptr<Job>> StartSubscriber(const std::shared_ptr<Store
     core->jobs().NoteStarted(key);
   }
   return std::make_unique<LeasedJob>(core, claim, subscriber.stored.lease, true, subscriber);
-}
-
-// Returns the keys of a job's checkpoints that are not stored, and that no process has started
-// with.
-absl::StatusOr<std::vector<std::string>> UnknownKeysOf(StoreCore& core,
-                                                       const StoredCheckpoint& stored) {
-  const Deadline deadline = core.NewDeadline();
-  ASSIGN_OR_RETURN(const Fetched latest, FetchAndWait(core, {core.runtime().main(), deadline}));
-  const auto& checkpoints = TableImage::In(*latest.view, CheckpointTable()).rows_in_memory();
-  std::vector<std::string> unknown;
-  for (const std::string& key : stored.Keys()) {
-    if (FindRowIn(checkpoints, key) != nullptr || core.jobs().WasStarted(key)) {
-      continue;
-    }
-    ASSIGN_OR_RETURN(const std::optional<Entry> mark,
-                     core.runtime().engine().key_value().Get(StartMarkOf(key), deadline));
-    if (!mark) {
-      unknown.push_back(key);
-    }
-  }
-  return unknown;
-}
-
-// A job that has lost its checkpoint would repeat all its work. No job of this store can start
-// until the result is destroyed.
-absl::StatusOr<JobList::Claim> CheckNotRunning(StoreCore& core, const StoredCheckpoint& stored) {
-  absl::Status is_running = absl::FailedPreconditionError(
-      "the job " + stored.lease + " still runs; end it in all processes first");
-  const absl::StatusOr<JobList::Claim> claim = core.jobs().ClaimNames(stored.Keys());
-  if (!claim.ok()) {
-    return is_running;
-  }
-  Leases& leases = core.runtime().engine().leases();
-  Fence term{stored.lease, "remove-job", 0};
-  ASSIGN_OR_RETURN(
-      const LeaseAnswer answer,
-      leases.Acquire(term.lease, term.holder, core.options().lease_ttl, core.NewDeadline()));
-  if (!answer.held) {
-    return is_running;
-  }
-  term.token = answer.token;
-  RETURN_IF_ERROR(leases.Release(term, core.NewDeadline()));
-  return *claim;
-}
-
-absl::Status UnknownJobError(const std::string& key) {
-  return absl::NotFoundError("the store has no job " + key +
-                             "; check its name and streams, or start it first");
 }
 
 }  // namespace
@@ -385,41 +321,11 @@ absl::StatusOr<std::unique_ptr<Job>> Store::RunOutbox(const std::string& name,
   return StartSubscriber(core_, {*core_, stored, options, {}, std::move(send)});
 }
 
-absl::Status Store::ResetJob(const std::string& name, const Stream& events, Checkpoint after) {
-  return ResetJob(name, std::vector{events}, CheckpointOfOne(events, after));
-}
-
-absl::Status Store::ResetJob(const std::string& name, std::vector<Stream> events,
-                             const MergedCheckpoint& after) {
-  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
+absl::StatusOr<std::unique_ptr<Job>> Store::RunOutboxOfEvents(const std::string& name,
+                                                              std::vector<Stream> events,
+                                                              SendOne send, JobOptions options) {
   ASSIGN_OR_RETURN(const auto stored, CheckpointOfJob(*core_, name, std::move(events)));
-  ASSIGN_OR_RETURN(const std::vector<std::string> unknown, UnknownKeysOf(*core_, stored));
-  if (!unknown.empty()) {
-    return UnknownJobError(unknown.front());
-  }
-  RETURN_IF_ERROR(Subscribe(stored.streams, after).Next().status());
-  const auto reset = [&](ViewReader& state) { return stored.Put(state, after); };
-  return CommitWrite(*core_, reset, {}).status();
-}
-
-absl::Status Store::RemoveJob(const std::string& name, std::vector<Stream> events) {
-  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
-  ASSIGN_OR_RETURN(const auto stored, CheckpointOfJob(*core_, name, std::move(events)));
-  ASSIGN_OR_RETURN(const std::vector<std::string> unknown, UnknownKeysOf(*core_, stored));
-  if (unknown.size() == stored.streams.size()) {
-    return UnknownJobError(stored.lease);
-  }
-  ASSIGN_OR_RETURN(const JobList::Claim claim, CheckNotRunning(*core_, stored));
-  Changes removals;
-  for (const std::string& key : stored.Keys()) {
-    RETURN_IF_ERROR(
-        core_->runtime().engine().key_value().Delete(StartMarkOf(key), core_->NewDeadline()));
-    core_->jobs().ForgetStarted(key);
-    removals.push_back(CheckpointTable().Remove(key));
-  }
-  const auto remove = [&](ViewReader& state) { return state.Decide([&] { return removals; }); };
-  RETURN_IF_ERROR(CommitWrite(*core_, remove, {}).status());
-  return ShareJobStatus(core_->runtime().engine().key_value(), stored.lease, absl::OkStatus());
+  return StartSubscriber(core_, {*core_, stored, options, {}, {}, std::move(send)});
 }
 
 }  // namespace engine::inline libhalo

@@ -75,12 +75,8 @@ absl::Status Serve(const std::string& where, const std::string& address) {
   asio::signal_set signals(loop, SIGINT, SIGTERM);
   std::cout << "listening on http://" << acceptor.local_endpoint() << "\n" << std::flush;
 
-  const auto send = [&](const std::vector<engine::Record>& events, engine::Term& term) {
-    for (const engine::Record& event : events) {
-      HALO_RETURN_IF_ERROR(term.valid() ? Send(*store, event)
-                                        : absl::CancelledError("the term has ended"));
-    }
-    return absl::OkStatus();
+  const auto send = [&](const engine::Record& event, engine::Term& /*term*/) {
+    return Send(*store, event);
   };
   HALO_ASSIGN_OR_RETURN(const auto outbox, store->RunOutbox("send", {kOrders, kStock}, send));
 

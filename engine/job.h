@@ -1,0 +1,44 @@
+// A job is work that one process at a time does, under a lease. Store (engine/store.h) starts jobs,
+// and docs/library/jobs.md is their manual.
+
+#pragma once
+
+#include <concepts>
+#include <vector>
+
+#include <absl/status/status.h>
+
+#include "engine/record.h"
+#include "engine/term.h"
+
+namespace engine::inline libhalo {
+
+// Thread-safe. It keeps its store open. Destruction ends the term, waits for the work, and releases
+// the lease.
+class Job {
+ public:
+  virtual ~Job() = default;
+  virtual bool is_leading() const = 0;
+  // Returns how the last attempt in this process ended. Failures are logged too.
+  virtual absl::Status status() const = 0;
+};
+
+struct JobOptions {
+  // A job without a checkpoint skips the events that exist, instead of beginning with the first.
+  // Starting it then blocks, and fails as Write does.
+  bool starts_at_end = false;
+  // After a failure a job pauses for about half a second, and twice as long after each further one,
+  // up to this time. It must be positive, and at most a day.
+  Duration longest_pause = std::chrono::seconds(30);
+};
+
+// A job's function can return this instead of `failure`, to choose the pause before its next
+// attempt. That lasts at most a day.
+absl::Status RetryAfter(Duration pause, absl::Status failure);
+
+// The function of an outbox takes a page if it can, as one whose parameter is `const auto&` does.
+template <class Function>
+concept SendsOneEvent = !std::invocable<Function&, const std::vector<Record>&, Term&> &&
+                        std::invocable<Function&, const Record&, Term&>;
+
+}  // namespace engine::inline libhalo

@@ -1,0 +1,132 @@
+// The calls that read, move and remove the checkpoint of a job, in whichever process that runs.
+
+#include <absl/strings/str_format.h>
+
+#include "engine/base/guard.h"
+#include "engine/store/fetch.h"
+#include "engine/store/job_checkpoint.h"
+#include "engine/store/own_streams.h"
+#include "engine/store/subscription.h"
+#include "engine/store/write.h"
+#include "engine/tables/user_code.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+// Returns the keys of a job's checkpoints that are not stored, and that no process has started
+// with.
+absl::StatusOr<std::vector<std::string>> UnknownKeysOf(StoreCore& core,
+                                                       const StoredCheckpoint& stored) {
+  const Deadline deadline = core.NewDeadline();
+  ASSIGN_OR_RETURN(const Fetched latest, FetchAndWait(core, {core.runtime().main(), deadline}));
+  const auto& checkpoints = TableImage::In(*latest.view, CheckpointTable()).rows_in_memory();
+  std::vector<std::string> unknown;
+  for (const std::string& key : stored.Keys()) {
+    if (FindRowIn(checkpoints, key) != nullptr || core.jobs().WasStarted(key)) {
+      continue;
+    }
+    ASSIGN_OR_RETURN(const std::optional<Entry> mark,
+                     core.runtime().engine().key_value().Get(StartMarkOf(key), deadline));
+    if (!mark) {
+      unknown.push_back(key);
+    }
+  }
+  return unknown;
+}
+
+// A job that has lost its checkpoint would repeat all its work. No job of this store can start
+// until the result is destroyed.
+absl::StatusOr<JobList::Claim> CheckNotRunning(StoreCore& core, const StoredCheckpoint& stored) {
+  absl::Status is_running = absl::FailedPreconditionError(
+      "the job " + stored.lease + " still runs; end it in all processes first");
+  const absl::StatusOr<JobList::Claim> claim = core.jobs().ClaimNames(stored.Keys());
+  if (!claim.ok()) {
+    return is_running;
+  }
+  Leases& leases = core.runtime().engine().leases();
+  Fence term{stored.lease, "remove-job", 0};
+  ASSIGN_OR_RETURN(
+      const LeaseAnswer answer,
+      leases.Acquire(term.lease, term.holder, core.options().lease_ttl, core.NewDeadline()));
+  if (!answer.held) {
+    return is_running;
+  }
+  term.token = answer.token;
+  RETURN_IF_ERROR(leases.Release(term, core.NewDeadline()));
+  return *claim;
+}
+
+absl::Status UnknownJobError(const std::string& key) {
+  return absl::NotFoundError("the store has no job " + key +
+                             "; check its name and streams, or start it first");
+}
+
+absl::StatusOr<StoredCheckpoint> CheckpointOfKnownJob(StoreCore& core, const std::string& name,
+                                                      std::vector<Stream> events) {
+  ASSIGN_OR_RETURN(auto stored, CheckpointOfJob(core, name, std::move(events)));
+  ASSIGN_OR_RETURN(const std::vector<std::string> unknown, UnknownKeysOf(core, stored));
+  if (!unknown.empty()) {
+    return UnknownJobError(unknown.front());
+  }
+  return stored;
+}
+
+}  // namespace
+
+absl::StatusOr<Checkpoint> Store::JobCheckpoint(const std::string& name, const Stream& events) {
+  ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, {events}));
+  return Read(CheckpointTable(), stored.KeyOf(events));
+}
+
+absl::Status Store::SkipEvent(const std::string& name, const Stream& events, Position event) {
+  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
+  ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, {events}));
+  ASSIGN_OR_RETURN(const Checkpoint before, Read(CheckpointTable(), stored.KeyOf(events)));
+  ASSIGN_OR_RETURN(const std::vector<Record> next, Subscribe(events, before).Next());
+  const auto skip = [&](ViewReader& state) {
+    const Checkpoint present = stored.Get(state).Of(events.id());
+    if (next.empty() ||
+        !GUARD("library.skips-named-event", present == before && next.front().position == event)) {
+      return absl::FailedPreconditionError(
+          absl::StrFormat("the job %s has handled %d events, and event %d is not waiting next",
+                          stored.lease, Raw(present.position()), Raw(event)));
+    }
+    return stored.Put(state, CheckpointOfOne(events, Checkpoint::After(next.front())));
+  };
+  return CommitWrite(*core_, skip, {}).status();
+}
+
+absl::Status Store::ResetJob(const std::string& name, const Stream& events, Checkpoint after) {
+  return ResetJob(name, std::vector{events}, CheckpointOfOne(events, after));
+}
+
+absl::Status Store::ResetJob(const std::string& name, std::vector<Stream> events,
+                             const MergedCheckpoint& after) {
+  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
+  ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, std::move(events)));
+  RETURN_IF_ERROR(Subscribe(stored.streams, after).Next().status());
+  const auto reset = [&](ViewReader& state) { return stored.Put(state, after); };
+  return CommitWrite(*core_, reset, {}).status();
+}
+
+absl::Status Store::RemoveJob(const std::string& name, std::vector<Stream> events) {
+  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
+  ASSIGN_OR_RETURN(const auto stored, CheckpointOfJob(*core_, name, std::move(events)));
+  ASSIGN_OR_RETURN(const std::vector<std::string> unknown, UnknownKeysOf(*core_, stored));
+  if (unknown.size() == stored.streams.size()) {
+    return UnknownJobError(stored.lease);
+  }
+  ASSIGN_OR_RETURN(const JobList::Claim claim, CheckNotRunning(*core_, stored));
+  Changes removals;
+  for (const std::string& key : stored.Keys()) {
+    RETURN_IF_ERROR(
+        core_->runtime().engine().key_value().Delete(StartMarkOf(key), core_->NewDeadline()));
+    core_->jobs().ForgetStarted(key);
+    removals.push_back(CheckpointTable().Remove(key));
+  }
+  const auto remove = [&](ViewReader& state) { return state.Decide([&] { return removals; }); };
+  RETURN_IF_ERROR(CommitWrite(*core_, remove, {}).status());
+  return ShareJobStatus(core_->runtime().engine().key_value(), stored.lease, absl::OkStatus());
+}
+
+}  // namespace engine::inline libhalo

@@ -1,0 +1,54 @@
+#include "engine/store/job_pace.h"
+
+#include <absl/strings/numbers.h>
+
+#include "engine/base/backoff.h"
+#include "engine/base/random.h"
+#include "engine/base/status_message.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+constexpr Duration kFirstJobPause = std::chrono::milliseconds(500);
+constexpr Duration kLongestNamedPause = std::chrono::hours(24);
+constexpr std::int64_t kFailuresOfOneLeader = 5;
+constexpr char kNamedPauseMark[] = "halo/retry-after";
+
+}  // namespace
+
+absl::Status RetryAfter(Duration pause, absl::Status failure) {
+  const Duration bounded = std::clamp(pause, Duration::zero(), kLongestNamedPause);
+  failure.SetPayload(kNamedPauseMark, absl::Cord(std::to_string(bounded.count())));
+  return failure;
+}
+
+absl::Status FailureAt(const std::string& events, const absl::Status& failure) {
+  absl::Status named(failure.code(), events + ": " + MessageOf(failure));
+  if (const auto pause = failure.GetPayload(kNamedPauseMark)) {
+    named.SetPayload(kNamedPauseMark, *pause);
+  }
+  return named;
+}
+
+// Pages grow slowly, because a receiver gets the first events of each failed page again.
+void JobPace::NoteProgress() {
+  failures_ = 0;
+  page_limit_ = std::min(page_limit_ + page_limit_ / 8 + 1, kLargestPage);
+}
+
+Duration JobPace::PauseAfter(const absl::Status& failure, const JobOptions& options) {
+  ++failures_;
+  if (Duration::rep named = 0; absl::SimpleAtoi(
+          std::string(failure.GetPayload(kNamedPauseMark).value_or(absl::Cord())), &named)) {
+    return Duration(named);
+  }
+  // Jobs that have failed together should not come back together.
+  const Duration pause = NthPause(failures_, kFirstJobPause, options.longest_pause);
+  return pause - Duration(SystemRandom().Below(pause.count() / 4 + 1));
+}
+
+bool JobPace::should_hand_over() const {
+  return failures_ >= kFailuresOfOneLeader;
+}
+
+}  // namespace engine::inline libhalo

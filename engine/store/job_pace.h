@@ -1,0 +1,35 @@
+// JobPace slows a failing job down. It chooses the pause before the next attempt and the size of an
+// outbox's pages, and says when another process should try.
+
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "engine/job.h"
+
+namespace engine::inline libhalo {
+
+// One thread at a time; never blocks. It outlasts a term, so that a new one does not begin afresh.
+class JobPace {
+ public:
+  // Call these when events have been handled, and when a function has failed a page of that size.
+  void NoteProgress();
+  void NoteFailedPage(std::size_t events) { page_limit_ = (events + 1) / 2; }
+  std::size_t page_limit() const { return page_limit_; }
+
+  // Counts a failed attempt, and returns how long to wait.
+  Duration PauseAfter(const absl::Status& failure, const JobOptions& options);
+  bool should_hand_over() const;
+
+ private:
+  static constexpr std::size_t kLargestPage = 1000;
+
+  std::int64_t failures_ = 0;  // These have come in a row, without progress.
+  std::size_t page_limit_ = kLargestPage;
+};
+
+// Returns the failure of a job's function, with `events` before its message.
+absl::Status FailureAt(const std::string& events, const absl::Status& failure);
+
+}  // namespace engine::inline libhalo

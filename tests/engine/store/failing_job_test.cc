@@ -1,0 +1,154 @@
+// Jobs whose receivers refuse events.
+
+#include <numeric>
+
+#include "engine/store/job_pace.h"
+#include "tests/engine/store/fixture.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+class FailingJobTest : public LibraryTest {
+ protected:
+  static constexpr JobOptions kImpatient = {.longest_pause = std::chrono::milliseconds(1)};
+
+  // Returns the numbers from 1 on, which it has appended.
+  std::vector<int> AppendNumbers(int count) const {
+    std::vector<int> numbers(count);
+    std::iota(numbers.begin(), numbers.end(), 1);
+    Changes changes;
+    for (const int number : numbers) {
+      changes.push_back(kNotes.Append(std::to_string(number)));
+    }
+    EXPECT_OK(Commit(*store, changes));
+    return numbers;
+  }
+
+  bool AwaitHandled(std::uint64_t events, const Stream& stream = kNotes) const {
+    const auto has_them = [&] {
+      return Raw(store->JobCheckpoint("hook", stream).value().position()) >= events;
+    };
+    return support::WaitFor(has_them, support::Soon());
+  }
+
+  // It takes 100 events, refuses one, and then takes 100 again.
+  absl::Status Receive(const Record& event) {
+    if (++calls % 101 == 0) {
+      return RetryAfter(Duration::zero(), absl::ResourceExhaustedError("429"));
+    }
+    received.push_back(NumberIn(event));
+    return absl::OkStatus();
+  }
+
+  int calls = 0;
+  std::vector<int> received;
+};
+
+TEST_F(FailingJobTest, AnOutboxOfEventsPassesARateLimitAndRepeatsOnlyWhatFailed) {
+  const std::vector<int> all = AppendNumbers(10'000);
+  auto job = store->RunOutbox("hook", kNotes,
+                              [this](const Record& event, Term&) { return Receive(event); });
+  ASSERT_TRUE(AwaitHandled(all.size()));
+  job->reset();
+  EXPECT_EQ(received, all);
+  EXPECT_EQ(calls, 10'099);
+}
+
+TEST_F(FailingJobTest, AnOutboxOfPagesPassesARateLimit) {
+  const std::vector<int> all = AppendNumbers(300);
+  auto job = store->RunOutbox("hook", {kAccounts, kNotes}, [this](const auto& events, Term&) {
+    for (const Record& event : events) {
+      RETURN_IF_ERROR(Receive(event));
+    }
+    return absl::OkStatus();
+  });
+  ASSERT_TRUE(AwaitHandled(all.size()));
+  job->reset();
+  EXPECT_THAT(std::set(received.begin(), received.end()), testing::ElementsAreArray(all));
+}
+
+TEST_F(FailingJobTest, AnOutboxThatIsDestroyedKeepsWhatItHasSent) {
+  AppendNumbers(10);
+  std::atomic<bool> is_at_third = false;
+  auto job = store->RunOutbox("hook", kNotes, [&](const Record& event, Term& term) {
+    if (NumberIn(event) == 3) {
+      is_at_third = true;
+      term.WaitUntilEnded(Deadline::Infinite());
+    }
+    return absl::OkStatus();
+  });
+  ASSERT_TRUE(support::WaitFor([&] { return is_at_third.load(); }, support::Soon()));
+  job->reset();
+  EXPECT_EQ(store->JobCheckpoint("hook", kNotes).value().position(), Position{3});
+}
+
+TEST_F(FailingJobTest, ALeaderThatKeepsFailingLetsAnotherProcessTry) {
+  AppendNumbers(1);
+  const auto fail = [](const Record&, Term&) { return absl::UnavailableError("no route"); };
+  const auto failing = store->RunOutbox("hook", kNotes, fail, kImpatient).value();
+  ASSERT_TRUE(support::WaitFor([&] { return !failing->status().ok(); }, support::Soon()));
+  const auto peer = OpenPeer();
+  const auto working =
+      peer->RunOutbox("hook", kNotes, [](const Record&, Term&) { return absl::OkStatus(); });
+  ASSERT_TRUE(AwaitHandled(1));
+  EXPECT_TRUE(support::WaitFor([&] { return store->Health().jobs.at(0).last_error.ok(); },
+                               support::Soon()));
+}
+
+TEST_F(FailingJobTest, TheErrorStaysVisibleWhileNobodyLeads) {
+  AppendNumbers(1);
+  const auto refuse = [](const Reader&, const Record&) { return absl::NotFoundError("no fee"); };
+  const auto job = store->SubscribeAsLeader("hook", kNotes, refuse, kImpatient).value();
+  const auto fails_without_leader = [&] {
+    const JobHealth health = store->Health().jobs.at(0);
+    return !health.is_leading && absl::IsNotFound(health.last_error) && !job->status().ok();
+  };
+  EXPECT_TRUE(support::WaitFor(fails_without_leader, support::Soon()));
+}
+
+TEST_F(FailingJobTest, SkipEventSkipsOnlyTheNamedEventAndEndsThePause) {
+  Book("a", {10});
+  AppendNumbers(3);
+  EXPECT_THAT(store->SkipEvent("hook", kNotes, Position{1}), StatusIs(StatusCode::kNotFound));
+  const auto send = [this](const Record& event, Term&) {
+    return NumberIn(event) == 2 ? RetryAfter(std::chrono::hours(1), absl::InternalError("500"))
+                                : Receive(event);
+  };
+  auto job = store->RunOutbox("hook", {kAccounts, kNotes}, send).value();
+  ASSERT_TRUE(support::WaitFor([&] { return !job->status().ok(); }, support::Soon()));
+  EXPECT_THAT(job->status(), StatusIs(StatusCode::kInternal, "event 2 of notes: 500"));
+  const auto peer = OpenPeer();
+  for (const Position other : {Position{1}, Position{3}}) {
+    ASSERT_THAT(peer->SkipEvent("hook", kNotes, other), StatusIs(StatusCode::kFailedPrecondition));
+  }
+  ASSERT_OK(peer->SkipEvent("hook", kNotes, Position{2}));
+  ASSERT_TRUE(AwaitHandled(3));
+  EXPECT_THAT(peer->SkipEvent("hook", kNotes, Position{4}),
+              StatusIs(StatusCode::kFailedPrecondition));
+  job.reset();
+  EXPECT_THAT(received, ElementsAre(10, 1, 3));
+}
+
+TEST_F(FailingJobTest, RefusesAPauseOfZero) {
+  EXPECT_THAT(store->SubscribeAsLeader("hook", kNotes, {}, {.longest_pause = {}}).status(),
+              StatusIs(StatusCode::kInvalidArgument, HasSubstr("longest_pause")));
+}
+
+TEST(JobPaceTest, PausesDoubleUpToTheLongestUntilThereIsProgress) {
+  JobPace pace;
+  const auto expect_about = [&pace](Duration most) {
+    const Duration pause =
+        pace.PauseAfter(absl::UnavailableError("away"), {.longest_pause = std::chrono::seconds(3)});
+    EXPECT_TRUE(pause <= most && pause >= most * 3 / 4) << pause.count();
+  };
+  for (const int millis : {500, 1000, 2000, 3000, 3000}) {
+    EXPECT_FALSE(pace.should_hand_over());
+    expect_about(std::chrono::milliseconds(millis));
+  }
+  EXPECT_TRUE(pace.should_hand_over());
+  pace.NoteProgress();
+  expect_about(std::chrono::milliseconds(500));
+}
+
+}  // namespace
+}  // namespace engine::inline libhalo
