@@ -1,8 +1,7 @@
 #include "engine/store/job_pace.h"
 
-#include <absl/strings/numbers.h>
-
 #include "engine/base/backoff.h"
+#include "engine/base/bytes.h"
 #include "engine/base/random.h"
 #include "engine/base/status_message.h"
 
@@ -17,8 +16,9 @@ constexpr char kNamedPauseMark[] = "halo/retry-after";
 }  // namespace
 
 absl::Status RetryAfter(Duration pause, absl::Status failure) {
-  const Duration bounded = std::clamp(pause, Duration::zero(), kLongestNamedPause);
-  failure.SetPayload(kNamedPauseMark, absl::Cord(std::to_string(bounded.count())));
+  std::string ticks;
+  AppendU64(std::clamp(pause, Duration::zero(), kLongestNamedPause).count(), ticks);
+  failure.SetPayload(kNamedPauseMark, absl::Cord(ticks));
   return failure;
 }
 
@@ -38,9 +38,8 @@ void JobPace::NoteProgress() {
 
 Duration JobPace::PauseAfter(const absl::Status& failure, const JobOptions& options) {
   ++failures_;
-  if (Duration::rep named = 0; absl::SimpleAtoi(
-          std::string(failure.GetPayload(kNamedPauseMark).value_or(absl::Cord())), &named)) {
-    return Duration(named);
+  if (const auto named = failure.GetPayload(kNamedPauseMark)) {
+    return Duration(ReadU64(std::string(*named)));
   }
   // Jobs that have failed together should not come back together.
   const Duration pause = NthPause(failures_, kFirstJobPause, options.longest_pause);
