@@ -1,7 +1,6 @@
 -- Makes the database refuse releases up to 0.4.0, and adds the barrier by which a program on the
 -- library keeps 0.5.0 and 0.6.0 out. It also marks a restored dump of those releases, and adds
 -- the tables and routines of placed writes. It changes no record.
---
 -- It may run again over its own objects, which `pg_restore --clean` of an older dump leaves behind.
 --
 -- Needs: a binary of schema 7 or newer; of schema 8 once a program has raised the barrier.
@@ -84,8 +83,7 @@ create table if not exists halo_durable (
   call_id bigint not null,
   constraint halo_durable_pkey primary key (tx, call_id)
 );
-comment on table halo_durable is
-  'Marks. The highest one says up to which transaction placed rows are durable, and may be read.';
+comment on table halo_durable is 'Marks. Placed rows are durable up to the highest one.';
 comment on column halo_durable.tx is 'All transactions up to this one are durable.';
 comment on column halo_durable.call_id is 'Tells the marks of one transaction apart.';
 
@@ -99,16 +97,12 @@ create table if not exists halo_calls (
   constraint halo_calls_pkey primary key (last_tx, call_id)
 );
 alter table halo_calls alter facts set statistics 0, alter facts set storage external;
-comment on table halo_calls is
-  'Says for the commits of the last minutes which call made them, and which keys of indexes and '
-  'derived tables they changed.';
+comment on table halo_calls is 'The commits of the last minutes, with their calls and facts.';
 comment on column halo_calls.last_tx is 'The last transaction of the commit.';
-comment on column halo_calls.call_id is
-  'A random number, by which a writer that got no reply finds its commit.';
+comment on column halo_calls.call_id is 'A random number, by which a writer finds its commit.';
 comment on column halo_calls.first_tx is 'The first transaction of the commit.';
 comment on column halo_calls.at is 'The time of its rows.';
-comment on column halo_calls.declarations is
-  'A hash of the writer''s declarations and executable. Only equal ones give comparable facts.';
+comment on column halo_calls.declarations is 'A hash of the writer''s declarations and executable.';
 comment on column halo_calls.facts is 'Hashes of the changed keys, or null after a purge.';
 
 -- Rows that are here already belong to the journal that an older dump has replaced.
@@ -134,8 +128,7 @@ language sql stable as $$
   where j.flags & 16::smallint = 0::smallint
     or j.tx <= (select coalesce(halo_mark(), 9223372036854775807))
 $$;
-comment on function halo_readable is
-  'Returns the rows of the journal, without the placed ones that a crash could still remove.';
+comment on function halo_readable is 'Returns the journal without the rows that may yet be lost.';
 
 create or replace function halo_last_placed() returns bigint language plpgsql stable as $$
 begin
@@ -146,8 +139,7 @@ begin
     where t.flags & 16 <> 0);
 end
 $$;
-comment on function halo_last_placed is
-  'Returns the newest transaction that has placed the last row of a stream, marked or not.';
+comment on function halo_last_placed is 'Returns the newest tx that has placed a last row.';
 
 -- The caller's commit follows those rows in the log, so it makes them durable too.
 create or replace function halo_mark_last() returns void language plpgsql as $$
@@ -158,8 +150,7 @@ begin
   end if;
 end
 $$;
-comment on function halo_mark_last is
-  'Marks the rows that still lack a mark. The caller must commit synchronously.';
+comment on function halo_mark_last is 'Marks the last rows. The caller must commit synchronously.';
 
 create or replace function halo_await_mark(patience_ms integer)
 returns boolean language plpgsql as $$
@@ -185,8 +176,7 @@ begin
 end
 $$;
 comment on function halo_await_mark is
-  'Takes the journal''s lock, and waits until all rows may be read. If it returns false, it has '
-  'made the mark itself, and the caller must commit and begin again.';
+  'Takes the lock, and waits for the last mark. After false, the caller commits and begins again.';
 
 -- These two differ from their earlier versions only in reading halo_readable.
 create or replace function halo_tails(chained_streams integer[])
@@ -210,14 +200,12 @@ end
 $$;
 
 create or replace function halo_catch_up(
-  streams integer[], positions bigint[], newest_of integer,
-  quiet_server timestamptz, quiet_snapshot text,
-  setting_names text[] default null, setting_values text[] default null)
+  streams integer[], positions bigint[], newest_of integer, quiet_server timestamptz,
+  quiet_snapshot text, setting_names text[] default null, setting_values text[] default null)
 returns table (
   server_start timestamptz, journal oid, in_recovery boolean,
   stream_id integer, row_position bigint, tx bigint, key bytea, previous bigint, flags smallint,
-  at timestamptz, checksum bigint, digest bigint, record bytea,
-  clock timestamptz, snapshot text)
+  at timestamptz, checksum bigint, digest bigint, record bytea, clock timestamptz, snapshot text)
 language plpgsql volatile as $$
 declare
   ignored pg_catalog.text;
@@ -269,8 +257,7 @@ begin
   if returned >= 3 then
     if exists (
       select from halo_streams s where s.stream_id <> newest_of
-        and s.floor > positions[array_position(streams, s.stream_id)] + 1)
-    then
+        and s.floor > positions[array_position(streams, s.stream_id)] + 1) then
       return next;
     end if;
   end if;
@@ -278,32 +265,28 @@ begin
   if current_setting('transaction_isolation') <> 'read committed' then
     if 2 > (
       select count(*) from pg_class c where c.oid = any(array[journal, to_regclass('halo_streams')])
-        and c.relfilenode = pg_relation_filenode(c.oid))
-    then
+        and c.relfilenode = pg_relation_filenode(c.oid)) then
       return next;
     end if;
   end if;
 end
 $$;
 
--- It now inserts by itself, which saves a call. Its parameters stay, because servers of 0.6.0 call
--- it too. The responses, fences and keys that a call does not have may be null, which costs less.
+-- It now inserts by itself, which saves a call. Its parameters are as in migration 5, since servers
+-- of 0.6.0 call it. The responses, fences and keys that a call does not have may be null.
 create or replace procedure halo_append(
-  -- The arguments of halo_insert.
   row_streams integer[], row_positions bigint[], row_txs bigint[], row_keys bytea[],
   row_previous bigint[], row_flags smallint[], row_times timestamptz[], row_checksums bigint[],
   row_digests bigint[], row_records bytea[], new_rows bigint,
   answer_keys bytea[], answer_requests bytea[], answer_bodies bytea[], answer_txs bigint[],
   answer_times timestamptz[], new_answers bigint,
-  -- What the caller assumed when it made them.
   fence_names text[], fence_holders bytea[], fence_tokens bigint[], new_keys bytea[],
   server_start timestamptz, journal integer, last_digests bigint[], chained_streams integer[],
   last_records bytea[], not_before timestamptz, expires timestamptz, deadline timestamptz,
-  requires_standby boolean, is_replicated boolean,
-  -- The caller's session, and how far it has read.
-  mark bigint, setting_names text[], setting_values text[], streams integer[], positions bigint[],
-  out is_done boolean, out clock timestamptz, out has_standby boolean,
-  out tails bytea, out news bytea, out answers bytea)
+  requires_standby boolean, is_replicated boolean, mark bigint, setting_names text[],
+  setting_values text[], streams integer[], positions bigint[], out is_done boolean,
+  out clock timestamptz, out has_standby boolean, out tails bytea, out news bytea,
+  out answers bytea)
 language plpgsql as $$
 declare
   ignored pg_catalog.text;
@@ -329,8 +312,7 @@ begin
   is_done := false;
   has_standby := btrim(current_setting('synchronous_standby_names'), E' \t') <> '';
   if current_setting('transaction_read_only') = 'on' or requires_standby and not has_standby
-    or pg_postmaster_start_time() <> server_start
-  then
+    or pg_postmaster_start_time() <> server_start then
     commit;
     return;
   end if;
@@ -352,14 +334,11 @@ begin
   if is_expected is null and cardinality(fence_names) > 0 then
     -- The leases are judged in a later statement than the one that waits for them.
     perform from halo_leases l where l.name = any(fence_names) order by l.name for no key update;
-    if exists (
+    is_expected := not exists (
       select from unnest(fence_names, fence_holders, fence_tokens) f(name, holder, token)
       where not exists (
         select from halo_leases l where l.name = f.name and l.holder = f.holder
-          and l.token = f.token and l.expires_at > clock_timestamp()))
-    then
-      is_expected := false;
-    end if;
+          and l.token = f.token and l.expires_at > clock_timestamp()));
   end if;
   if not is_expected then
     commit;
@@ -437,8 +416,8 @@ create or replace procedure halo_place(
   -- The server that the caller expects, and the caller's session.
   server_start timestamptz, journal integer, expires timestamptz, requires_standby boolean,
   mark bigint, setting_names text[], setting_values text[],
-  out is_done boolean, out has_standby boolean, out newest_tx bigint,
-  out news bytea, out answers bytea)
+  out is_done boolean, out has_standby boolean, out newest_tx bigint, out news bytea,
+  out answers bytea)
 language plpgsql as $$
 declare
   ignored pg_catalog.text;
@@ -471,8 +450,7 @@ begin
   is_done := false;
   has_standby := btrim(current_setting('synchronous_standby_names'), E' \t') <> '';
   if current_setting('transaction_read_only') = 'on' or requires_standby and not has_standby
-    or pg_postmaster_start_time() <> server_start
-  then
+    or pg_postmaster_start_time() <> server_start then
     return;
   end if;
   ignored := pg_advisory_xact_lock_shared(mark);
