@@ -34,6 +34,22 @@ TEST_F(ResumingTest, AStartFoldsOnlyTheRecordsSinceTheLastStop) {
   EXPECT_EQ(Restart(tickets), 20);
 }
 
+TEST_F(ResumingTest, AFirstReplayFindsTheRowsAndLabelsOfItsEarlierFlushes) {
+  setup.memory = std::size_t{1} << 20;
+  {
+    const Tickets careless({.ignores_labels = true});
+    const std::unique_ptr<Store> writer = OpenInMemory(careless);
+    ASSERT_OK(Fill(*writer, careless, 1000));
+    ASSERT_OK(Commit(*writer, {careless.Append(KeyOfNumber(0), 5),
+                               careless.Append("late", 1, "label of " + KeyOfNumber(1))}));
+  }
+  EXPECT_EQ(Restart(tickets), 1002);
+  EXPECT_GT(Metric("halo_disk_flushes_total"), 2);
+  const std::vector<Clash> clashes = store->Health().clashes;
+  ASSERT_EQ(clashes.size(), 1U);
+  EXPECT_THAT(clashes.front().rows, ElementsAre(KeyOfNumber(1), "late"));
+}
+
 TEST_F(ResumingTest, AnotherBuildResumesOnlyIfAllFunctionsHaveEqualVersions) {
   ASSERT_OK(Fill(*OpenInMemory(tickets), tickets, 10));
   const auto folds_of_next = [&](const TicketRules& first, const TicketRules& next) {
