@@ -106,7 +106,7 @@ void TimeWrites(engine::Store& store, const Transfers& ledger, std::uint64_t fir
   PrintFigure("writes", static_cast<double>(next - first) / (MicrosNow() - start) * 1e6);
 }
 
-int RunWorker(const std::vector<std::string>& words) {
+int TakeDiskSteps(const std::vector<std::string>& words) {
   engine::SetLogLevel(engine::Severity::kWarning);
   const Transfers ledger;
   std::vector<engine::Stream> streams = {ledger.table, ledger.by_reference, ledger.by_payee};
@@ -137,5 +137,5 @@ int RunWorker(const std::vector<std::string>& words) {
 }  // namespace bench
 
 int main(int argc, char** argv) {
-  return bench::RunWorker({argv + 1, argv + argc});
+  return bench::TakeDiskSteps({argv + 1, argv + argc});
 }

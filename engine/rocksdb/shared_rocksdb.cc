@@ -52,7 +52,7 @@ absl::StatusOr<std::shared_ptr<SharedRocksDb>> SharedRocksDb::Open(
   RETURN_IF_ERROR(FromRocksDb(rocksdb::DB::Open(RocksDbOptions(std::move(cache)), folder, &db)));
   // RocksDB has made its static objects by now, so this runs before they are destroyed.
   [[maybe_unused]] static const int registered = std::atexit(OpenDatabases::CloseAtExit);
-  const auto shared = std::make_shared<SharedRocksDb>();
+  auto shared = std::make_shared<SharedRocksDb>();
   const MutexLock own_lock(shared->mutex_);
   shared->db_.reset(db);
   std::erase_if(all.databases, [](const auto& database) { return database.expired(); });

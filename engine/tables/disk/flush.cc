@@ -82,7 +82,7 @@ absl::StatusOr<std::shared_ptr<const TableBase>> FlushLayer(const TableImage& fr
                                                             const SavedPlace& place,
                                                             const TableBase& base,
                                                             DiskStore& store) {
-  const auto next = std::make_shared<TableBase>();
+  auto next = std::make_shared<TableBase>();
   DiskBatch batch = {{DiskChange::Kind::kPut, std::string(kSavedPlaceKey), EncodePlace(place)}};
   for (std::size_t slot = 0; slot < base.tables.size(); ++slot) {
     PartBatch rows;

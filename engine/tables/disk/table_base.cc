@@ -48,7 +48,7 @@ class DiskPage {
 absl::StatusOr<std::shared_ptr<const TableBase>> TableBase::Load(
     TableSpecPtr table, std::shared_ptr<const DiskSnapshot> disk,
     std::shared_ptr<FolderStatus> status) {
-  const auto base = std::make_shared<TableBase>();
+  auto base = std::make_shared<TableBase>();
   for (const bool is_index : {false, true}) {
     const std::size_t slots = is_index ? table->indexes.size() : 1 + table->derived.size();
     for (std::size_t slot = 0; slot < slots; ++slot) {
