@@ -82,19 +82,20 @@ void JobList::List(std::map<std::string, JobHealth>& jobs) const {
     if (job->is_subscriber()) {
       health.lag = 0;
     }
-    if (job->is_leading()) {
-      health.is_leading = true;
-      health.last_error = job->status_of_term();
-    }
+    health.is_leading = job->is_leading();
   }
+}
+
+void JobList::NoteStatus(const std::string& lease, const absl::Status& status) {
+  const MutexLock lock(mutex_);
+  shared_errors_[lease] = status;
 }
 
 void JobList::Describe(std::map<std::string, JobHealth>& jobs) const {
   const MutexLock lock(mutex_);
   for (auto& [lease, health] : jobs) {
     health.lease = lease;
-    if (const auto shared = shared_errors_.find(lease);
-        shared != shared_errors_.end() && !health.is_leading) {
+    if (const auto shared = shared_errors_.find(lease); shared != shared_errors_.end()) {
       health.last_error = shared->second;
     }
   }

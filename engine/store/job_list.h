@@ -15,8 +15,6 @@ class ListedJob : public Job {
  public:
   virtual const std::string& lease() const = 0;
   virtual bool is_subscriber() const = 0;
-  // Works as `status`, but knows only the present term.
-  virtual absl::Status status_of_term() const = 0;
   // Ends its term, and begins no other. Never blocks.
   virtual void RequestStop() = 0;
 };
@@ -41,6 +39,8 @@ class JobList {
 
   // Adds the jobs of this process, with a lag of 0 for subscribers.
   void List(std::map<std::string, JobHealth>& jobs) const;
+  // A leader tells how its last attempt has ended.
+  void NoteStatus(const std::string& lease, const absl::Status& status);
   // Gives all jobs the errors that are known here.
   void Describe(std::map<std::string, JobHealth>& jobs) const;
   // Has `readers` fetch the errors that the leaders of `leases` have shared, at most once a second.

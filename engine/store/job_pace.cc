@@ -1,5 +1,7 @@
 #include "engine/store/job_pace.h"
 
+#include <utility>
+
 #include "engine/base/backoff.h"
 #include "engine/base/bytes.h"
 #include "engine/base/random.h"
@@ -36,11 +38,18 @@ void JobPace::NoteProgress() {
   page_limit_ = std::min(page_limit_ + page_limit_ / 8 + 1, kLargestPage);
 }
 
+void JobPace::NoteFailedPage(std::size_t events) {
+  page_limit_ = (events + 1) / 2;
+  has_halved_ = events > 1;
+}
+
 Duration JobPace::PauseAfter(const absl::Status& failure, const JobOptions& options) {
-  ++failures_;
+  const bool has_halved = std::exchange(has_halved_, false);
   if (const auto named = failure.GetPayload(kNamedPauseMark)) {
+    failures_ = 0;
     return Duration(ReadU64(std::string(*named)));
   }
+  failures_ += has_halved ? 0 : 1;
   // Jobs that have failed together should not come back together.
   const Duration pause = NthPause(failures_, kFirstJobPause, options.longest_pause);
   return pause - Duration(SystemRandom().Below(pause.count() / 4 + 1));

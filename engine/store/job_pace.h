@@ -15,10 +15,11 @@ class JobPace {
  public:
   // Call these when events have been handled, and when a function has failed a page of that size.
   void NoteProgress();
-  void NoteFailedPage(std::size_t events) { page_limit_ = (events + 1) / 2; }
+  void NoteFailedPage(std::size_t events);
   std::size_t page_limit() const { return page_limit_; }
 
-  // Counts a failed attempt, and returns how long to wait.
+  // Returns how long to wait. It counts the failure, unless the receiver has named its pause or the
+  // next page will be smaller.
   Duration PauseAfter(const absl::Status& failure, const JobOptions& options);
   bool should_hand_over() const;
 
@@ -27,6 +28,7 @@ class JobPace {
 
   std::int64_t failures_ = 0;  // These have come in a row, without progress.
   std::size_t page_limit_ = kLargestPage;
+  bool has_halved_ = false;  // The last failure has made the pages smaller.
 };
 
 // Returns the failure of a job's function, with `events` before its message.

@@ -43,11 +43,6 @@ absl::Status LeasedJob::status() const {
   return status_;
 }
 
-absl::Status LeasedJob::status_of_term() const {
-  const MutexLock lock(mutex_);
-  return status_of_term_;
-}
-
 void LeasedJob::Report(const Term& term, const absl::Status& status) {
   const std::string& name = term.fence().lease;
   {
@@ -61,10 +56,7 @@ void LeasedJob::Report(const Term& term, const absl::Status& status) {
 }
 
 void LeasedJob::Share(const Term& term, const absl::Status& status) {
-  {
-    const MutexLock lock(mutex_);
-    status_of_term_ = status;
-  }
+  core_->jobs().NoteStatus(term.fence().lease, status);
   const bool is_due = shared_ != status || (!status.ok() && share_again_.HasPassed());
   if (term.valid() && is_due &&
       ShareJobStatus(core_->runtime().engine().key_value(), term.fence().lease, status).ok()) {

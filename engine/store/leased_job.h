@@ -21,7 +21,6 @@ class LeasedJob final : public ListedJob {
 
   bool is_leading() const override { return elector_.state().leading; }
   absl::Status status() const override;
-  absl::Status status_of_term() const override;
   const std::string& lease() const override { return elector_.lease(); }
   bool is_subscriber() const override { return is_subscriber_; }
   void RequestStop() override { elector_.RequestStop(); }
@@ -37,7 +36,6 @@ class LeasedJob final : public ListedJob {
   const bool is_subscriber_;
   mutable Mutex mutex_;
   absl::Status status_ ABSL_GUARDED_BY(mutex_);
-  absl::Status status_of_term_ ABSL_GUARDED_BY(mutex_);
   Deadline share_again_ = Deadline::After({});
   std::optional<absl::Status> shared_;  // What this term has told. Only its thread uses it.
   Elector elector_;                     // Last: its thread uses the rest.

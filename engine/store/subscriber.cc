@@ -94,7 +94,7 @@ struct Subscriber {
         if (!*had_events) {
           WaitForEvents(*view, term);
         }
-      } else if (Pause(pace.PauseAfter(status, options), term) &&
+      } else if (Pause(job, term, status) &&
                  GUARD_AGAINST("library.hands-over", pace.should_hand_over())) {
         return;  // Its error stays visible until an attempt succeeds.
       }
@@ -103,13 +103,15 @@ struct Subscriber {
   }
 
   // Returns false if it has ended early, because the term has ended or the checkpoint has moved.
-  bool Pause(Duration pause, Term& term) const {
+  bool Pause(LeasedJob& job, Term& term, const absl::Status& failure) {
     const auto checkpoint = [this] {
       const ViewPtr view = core.runtime().main().Last();
       return stored.Get(ViewReader(core.declared(), *view));
     };
     const MergedCheckpoint before = checkpoint();
-    for (; pause > Duration::zero(); pause -= kCheckpointPollInterval) {
+    for (Duration pause = pace.PauseAfter(failure, options); pause > Duration::zero();
+         pause -= kCheckpointPollInterval) {
+      job.Report(term, failure);  // A shared error expires.
       if (term.WaitUntilEnded(Deadline::After(std::min(pause, kCheckpointPollInterval))) ||
           checkpoint() != before) {
         return false;
@@ -193,10 +195,11 @@ struct Subscriber {
   }
 
   // A job that has merely been renamed repeats all its work, so the log tells of that.
-  absl::Status MarkStart(const View& view, const MergedCheckpoint& after) const {
+  absl::Status MarkStart(const View& view, const MergedCheckpoint& after) {
+    const bool is_first = !std::exchange(has_led, true);
     for (const Stream& stream : stored.streams) {
       if (const std::uint64_t events = Raw(view.Find(stream.id())->position);
-          events > 0 && after.Of(stream.id()) == Checkpoint()) {
+          is_first && events > 0 && after.Of(stream.id()) == Checkpoint()) {
         Log(Severity::kInfo, "a new job begins with the events that exist",
             {{"job", stored.job}, {"stream", stream.name()}, {"events", events}});
       }
@@ -218,7 +221,8 @@ struct Subscriber {
       return {first.size()};
     }
     pace.NoteFailedPage(first.size());
-    return {0, FailureAt("the page from " + stored.Describe(events.front()), status)};
+    const std::string page = first.size() == 1 ? "" : "the page from ";
+    return {0, FailureAt(page + stored.Describe(events.front()), status)};
   }
 
   Sent SendEach(const std::vector<Record>& events, Term& term) const {
@@ -267,6 +271,7 @@ struct Subscriber {
   // With `starts_at_end`, this is the time of the newest record at the start.
   Timestamp skips_through = {};
   JobPace pace = {};
+  bool has_led = false;
 };
 
 absl::StatusOr<std::unique_ptr<Job>> StartSubscriber(const std::shared_ptr<StoreCore>& core,

@@ -67,6 +67,23 @@ TEST_F(FailingJobTest, AnOutboxOfPagesPassesARateLimit) {
   EXPECT_THAT(std::set(received.begin(), received.end()), testing::ElementsAreArray(all));
 }
 
+TEST_F(FailingJobTest, AnOutboxOfPagesFindsTheRefusedEventInOneTerm) {
+  AppendNumbers(1000);
+  std::set<std::uint64_t> terms;
+  const auto send = [&terms](const std::vector<Record>& events, Term& term) {
+    const bool is_refused = std::ranges::count(events, 700, NumberIn) > 0;
+    if (events.size() > 1) {
+      terms.insert(term.fence().token);
+    }
+    return is_refused ? absl::InvalidArgumentError("400") : absl::OkStatus();
+  };
+  auto job = store->RunOutbox("hook", kNotes, send, kImpatient).value();
+  EXPECT_TRUE(support::WaitFor([&] { return job->status().message() == "event 700 of notes: 400"; },
+                               support::Soon()));
+  job.reset();
+  EXPECT_EQ(terms.size(), 1U);
+}
+
 TEST_F(FailingJobTest, AnOutboxThatIsDestroyedKeepsWhatItHasSent) {
   AppendNumbers(10);
   std::atomic<bool> is_at_third = false;
@@ -99,11 +116,9 @@ TEST_F(FailingJobTest, TheErrorStaysVisibleWhileNobodyLeads) {
   AppendNumbers(1);
   const auto refuse = [](const Reader&, const Record&) { return absl::NotFoundError("no fee"); };
   const auto job = store->SubscribeAsLeader("hook", kNotes, refuse, kImpatient).value();
-  const auto fails_without_leader = [&] {
-    const JobHealth health = store->Health().jobs.at(0);
-    return !health.is_leading && absl::IsNotFound(health.last_error) && !job->status().ok();
-  };
-  EXPECT_TRUE(support::WaitFor(fails_without_leader, support::Soon()));
+  ASSERT_TRUE(
+      support::WaitFor([&] { return !job->status().ok() && !job->is_leading(); }, support::Soon()));
+  EXPECT_THAT(store->Health().jobs.at(0).last_error, StatusIs(StatusCode::kNotFound));
 }
 
 TEST_F(FailingJobTest, SkipEventSkipsOnlyTheNamedEventAndEndsThePause) {
@@ -148,6 +163,11 @@ TEST(JobPaceTest, PausesDoubleUpToTheLongestUntilThereIsProgress) {
   EXPECT_TRUE(pace.should_hand_over());
   pace.NoteProgress();
   expect_about(std::chrono::milliseconds(500));
+  for (int i = 0; i < 10; ++i) {
+    const Duration named = std::chrono::minutes(i);
+    EXPECT_EQ(pace.PauseAfter(RetryAfter(named, absl::UnavailableError("503")), {}), named);
+  }
+  EXPECT_FALSE(pace.should_hand_over());
 }
 
 }  // namespace
