@@ -14,21 +14,38 @@
 namespace engine::inline libhalo {
 namespace {
 
+std::vector<Stream> DeclarationsOf(const TableSpec& table) {
+  std::vector<Stream> all = {table.stream};
+  all.insert(all.end(), table.derived.begin(), table.derived.end());
+  all.insert(all.end(), table.indexes.begin(), table.indexes.end());
+  return all;
+}
+
+bool LacksVersion(const Stream& one) {
+  const Stream::Definition& defined = one.definition();
+  const bool has_function = defined.spec.keyed || defined.source != nullptr;
+  return !GUARD("disk.own-build", !has_function || defined.reuse_across_builds);
+}
+
 // Returns a hash, other than 0, of all that makes the same records fold to other bytes.
 std::uint64_t HashOfFunctions(const TableSpec& table, std::uint64_t build) {
   std::string names = absl::StrFormat("%d %d", kDiskFormat, Raw(table.stream.id()));
-  const auto add = [&](const Stream& one) {
+  for (const Stream& one : DeclarationsOf(table)) {
     const Stream::Definition& defined = one.definition();
-    const bool has_function = defined.spec.keyed || defined.source != nullptr;
-    const bool is_of_any_build =
-        GUARD("disk.own-build", !has_function || defined.reuse_across_builds);
     absl::StrAppendFormat(&names, " %s %d %d %d %x", one.name(), defined.spec.keyed,
-                          defined.is_unique, defined.version, is_of_any_build ? 0 : build);
-  };
-  add(table.stream);
-  std::ranges::for_each(table.derived, add);
-  std::ranges::for_each(table.indexes, add);
+                          defined.is_unique, defined.version, LacksVersion(one) ? build : 0);
+  }
   return Checksum64(names) | 1U;
+}
+
+std::string WhyFunctionsDiffer(const TableSpec& table) {
+  std::string why = "it was written with other declarations or versions";
+  for (const Stream& one : DeclarationsOf(table)) {
+    if (LacksVersion(one)) {
+      return why + ", or by another build, and " + one.name() + " has no version for other builds";
+    }
+  }
+  return why;
 }
 
 bool HasRefusedRecord(const TableImage& image) {
@@ -41,6 +58,15 @@ TableFolder::TableFolder(TableSpecPtr table, std::uint64_t build, LockedFolder f
     : table_(std::move(table)),
       functions_(HashOfFunctions(*table_, build)),
       folder_(std::move(folder)) {}
+
+// A program may end before its repair, and would then meet the same damage in every run.
+TableFolder::~TableFolder() {
+  EndFlush(/*waits=*/true);
+  if (store_ != nullptr && DiskFaultOf(status_->fault()) == DiskFault::kDamage) {
+    store_ = nullptr;
+    folder_.RemoveFiles().IgnoreError();
+  }
+}
 
 absl::StatusOr<SavedPlace> TableFolder::Open(Projection::IsUsable is_usable) {
   EndFlush(/*waits=*/true);
@@ -57,9 +83,8 @@ absl::StatusOr<SavedPlace> TableFolder::Open(Projection::IsUsable is_usable) {
     return place;
   }
   if (!GUARD("disk.same-functions", place->functions == functions_)) {
-    return OpenEmpty(place->functions == 0
-                         ? "a function had refused a record"
-                         : "another build or version of its functions has written it");
+    return OpenEmpty(place->functions == 0 ? "a function had refused a record"
+                                           : WhyFunctionsDiffer(*table_));
   }
   ASSIGN_OR_RETURN(const bool is_used, is_usable(place->stream.cursor));
   return is_used ? place : OpenEmpty("the journal does not confirm its records");

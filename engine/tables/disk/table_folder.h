@@ -10,13 +10,16 @@
 
 namespace engine::inline libhalo {
 
-// One thread at a time. Destruction waits for a flush.
+// One thread at a time. Destruction waits for a flush, and empties a damaged folder.
 class TableFolder {
  public:
   using BasePtr = std::shared_ptr<const TableBase>;
 
   // `build` is BuildId().
   TableFolder(TableSpecPtr table, std::uint64_t build, LockedFolder folder);
+  TableFolder(const TableFolder&) = delete;
+  TableFolder& operator=(const TableFolder&) = delete;
+  ~TableFolder();
 
   // Returns the place of the rows in the folder. It empties the folder first if that is damaged, of
   // other functions, or at a place that `is_usable` refuses. Blocks. Fails as `is_usable` does, and

@@ -41,6 +41,25 @@ TEST_F(RocksDbTest, NoDamagedFileGivesAWrongAnswer) {
   }
 }
 
+TEST_F(RocksDbTest, AProgramThatEndsAfterDamageFindsItMendedInItsNextRun) {
+  support::ExpectErrorLogs();
+  setup.layer_records = 50'000;
+  ASSERT_OK(Open(tickets));
+  ASSERT_OK(Fill(*store, tickets, 1000));
+  store.reset();
+  for (const auto& file : fs::directory_iterator(folder)) {
+    if (file.path().extension() == ".sst") {
+      std::fstream(file.path()).seekp(static_cast<std::streamoff>(file.file_size() / 3))
+          << "damage";
+    }
+  }
+  ASSERT_OK(Open(tickets));
+  TextOfAll(*store, tickets).IgnoreError();
+  ASSERT_EQ(Metric("halo_disk_faults_total"), 1);
+  ASSERT_OK(Open(tickets));
+  EXPECT_OK(TextOfAll(*store, tickets));
+}
+
 TEST_F(RocksDbTest, AFolderThatVanishesIsMadeAgain) {
   support::ExpectErrorLogs();
   ASSERT_OK(Open(tickets));
