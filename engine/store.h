@@ -297,7 +297,7 @@ class Store {
                                                                JobOptions options = {});
 
   // Works as the other RunOutbox, but `send` takes one event. After a failure the outbox goes on
-  // with that event, and it commits its checkpoint at least once a second.
+  // with that event, and it commits its checkpoint about once a second.
   using SendOne = std::function<absl::Status(const Record& event, Term& term)>;
   template <SendsOneEvent Function>
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> RunOutbox(const std::string& name,

@@ -24,7 +24,7 @@ std::vector<Stream> DeclarationsOf(const TableSpec& table) {
 bool LacksVersion(const Stream& one) {
   const Stream::Definition& defined = one.definition();
   const bool has_function = defined.spec.keyed || defined.source != nullptr;
-  return !GUARD("disk.own-build", !has_function || defined.reuse_across_builds);
+  return GUARD_AGAINST("disk.own-build", has_function && !defined.reuse_across_builds);
 }
 
 // Returns a hash, other than 0, of all that makes the same records fold to other bytes.
