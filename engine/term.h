@@ -65,6 +65,7 @@ class Term {
   [[nodiscard]] Signal OnEnd(std::function<void()> stop);
 
  private:
+  friend class Candidate;
   friend class Elector;
 
   // A renewal succeeded; the term now lasts until then, unless it is over already.

@@ -20,34 +20,16 @@
 #include <memory>
 #include <string>
 
-#include "engine/backend/lease.h"
 #include "engine/base/mutex.h"
-#include "engine/base/random.h"
 #include "engine/base/thread.h"
-#include "engine/leader/clock_skew.h"
-#include "engine/term.h"
+#include "engine/leader/candidate.h"
 
 namespace engine::inline libhalo {
 
 // Thread-safe. One thread of its own, two more during a term.
 class Elector {
  public:
-  using OnTerm = std::function<void(const std::shared_ptr<const Term>&)>;
-
-  struct Options {
-    std::string lease;
-    // The same for all who campaign for the lease. Renewed after a third of it.
-    Duration ttl = std::chrono::seconds(15);
-    // Must outlive the elector.
-    const Clock* clock = &SystemClock();
-    Random* random = &SystemRandom();
-    // Optional: is told what the store's clock says.
-    ClockSkew* skew = nullptr;
-    // Optional: is told of each term before its work begins.
-    OnTerm on_term = {};
-    // Optional: while it returns false, the lease is neither acquired nor renewed.
-    std::function<bool()> may_lead = {};
-  };
+  using Options = Candidate::Options;
 
   // Runs for each term, on the elector's thread. Returns soon after the term has ended; when it
   // returns earlier the lease is given up and campaigned for again after a while.
@@ -73,29 +55,22 @@ class Elector {
   State state() const;
   // Whether Stop or RequestStop was called.
   bool stopping() const;
-  const std::string& lease() const { return options_.lease; }
+  const std::string& lease() const { return candidate_.options().lease; }
 
  private:
   // A term that was won; empty when the elector is to stop.
   std::shared_ptr<Term> Campaign();
-  std::shared_ptr<Term> TryOnce(const std::string& holder, Duration& pause);
   void Serve(const std::shared_ptr<Term>& term);
-  void Keep(Term& term);
-  bool RenewOnce(Term& term, Duration& next);
-  bool MayLead() const;
   void Run();
   bool PauseFor(Duration pause);
-  void Observe(const LeaseAnswer& answer, Timestamp sent);
+  Deadline NewDeadline() const { return Deadline::After(candidate_.interval()); }
 
-  Leases& leases_;
-  const Options options_;
+  Candidate candidate_;
   const Lead lead_;
   mutable Mutex mutex_;
   CondVar wake_;
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   std::shared_ptr<Term> term_ ABSL_GUARDED_BY(mutex_);  // The present one, or null.
-  std::uint64_t last_token_ ABSL_GUARDED_BY(mutex_) = 0;
-  std::uint64_t changes_ ABSL_GUARDED_BY(mutex_) = 0;
   Thread thread_;
 };
 

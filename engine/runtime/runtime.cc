@@ -184,10 +184,10 @@ void Runtime::StopMaintenance() {
   }
 }
 
-Elector Runtime::Elect(Elector::Options options, Elector::Lead lead) {
+Candidate::Options Runtime::CandidateOptions(Candidate::Options options) {
   options.on_term = std::bind_front(&Roster::AddTerm, &roster_);
   options.may_lead = [this] { return IsOwnStore(); };
-  return {engine_.leases(), std::move(options), std::move(lead)};
+  return options;
 }
 
 std::uint64_t Runtime::history_changes() {

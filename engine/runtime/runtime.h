@@ -89,8 +89,12 @@ class Runtime {
   // Destroys what StartMaintenance returned, and waits for its run. No other call may be under way.
   void EndCompaction() { compaction_.reset(); }
 
-  // Returns an elector whose terms the heartbeats name. It must not outlive the runtime.
-  Elector Elect(Elector::Options options, Elector::Lead lead);
+  // With the result, heartbeats name a candidate's terms, and it leads only in this process's own
+  // store. The candidate must not outlive the runtime.
+  Candidate::Options CandidateOptions(Candidate::Options options);
+  Elector Elect(Elector::Options options, Elector::Lead lead) {
+    return {engine_.leases(), CandidateOptions(std::move(options)), std::move(lead)};
+  }
 
   Engine& engine() { return engine_; }
   Journal& journal() { return engine_.journal(); }

@@ -1,0 +1,122 @@
+#include "engine/leader/candidate.h"
+
+#include <algorithm>
+
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+#include "engine/base/status_message.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+// The last third is left for stepping down. That is more than clocks drift apart in a time to live,
+// and more than an effect takes that was begun while the term was valid.
+Duration SafePartOf(Duration ttl) {
+  return ttl - ttl / 3;
+}
+
+}  // namespace
+
+std::uint64_t Candidate::changes() const {
+  const MutexLock lock(mutex_);
+  return changes_;
+}
+
+std::string Candidate::NewHolder() const {
+  return NewUuidV7(options_.clock->Now(), *options_.random);
+}
+
+bool Candidate::MayLead() const {
+  return GUARD("elector.may-lead", !options_.may_lead || options_.may_lead());
+}
+
+Deadline Candidate::At(Duration since_boot) const {
+  return Deadline::After(since_boot - options_.clock->SinceBoot(), *options_.clock);
+}
+
+void Candidate::Observe(const LeaseAnswer& answer, Timestamp sent) {
+  if (options_.skew != nullptr) {
+    options_.skew->Observe(sent, options_.clock->Now(), answer.now);
+  }
+  const MutexLock lock(mutex_);
+  if (answer.token != 0 && answer.token != last_token_) {
+    last_token_ = answer.token;
+    ++changes_;
+  }
+}
+
+std::shared_ptr<Term> Candidate::TryToWin(const std::string& holder, Deadline deadline,
+                                          Duration& pause) {
+  pause = interval() / 10;
+  if (!MayLead()) {
+    return nullptr;
+  }
+  const Timestamp sent_at = options_.clock->Now();
+  const Duration sent = options_.clock->SinceBoot();
+  const absl::StatusOr<LeaseAnswer> answer =
+      leases_.Acquire(options_.lease, holder, options_.ttl, deadline);
+  pause = interval() / 2 + Duration(options_.random->Below(interval().count() / 2 + 1));
+  if (!answer.ok()) {
+    Log(Severity::kWarning, "could not campaign",
+        {{"lease", options_.lease}, {"why", MessageOf(answer.status())}});
+    return nullptr;
+  }
+  Observe(*answer, sent_at);
+  if (!answer->held) {
+    // If the present term ends soon, the next try comes just after that.
+    const Duration left = std::chrono::microseconds(answer->expires_at.micros - answer->now.micros);
+    pause = std::clamp(left + interval() / 30, interval() / 10, pause);
+    return nullptr;
+  }
+  return std::make_shared<Term>(Fence{options_.lease, holder, answer->token},
+                                sent + SafePartOf(options_.ttl), *options_.clock);
+}
+
+// The first renewal is counted from the request that won the term, however late this is called.
+Deadline Candidate::Begin(const std::shared_ptr<Term>& term) const {
+  Log(Severity::kInfo, "leading", {{"lease", options_.lease}, {"token", term->fence().token}});
+  if (options_.on_term) {
+    options_.on_term(term);
+  }
+  return At(term->until() - SafePartOf(options_.ttl) + interval());
+}
+
+Deadline Candidate::Renew(Term& term, Deadline deadline) {
+  if (!MayLead()) {
+    term.End();
+    return Deadline::Infinite();
+  }
+  const Timestamp sent_at = options_.clock->Now();
+  const Duration sent = options_.clock->SinceBoot();
+  const absl::StatusOr<LeaseAnswer> answer = leases_.Renew(term.fence(), options_.ttl, deadline);
+  if (!answer.ok()) {
+    Log(Severity::kWarning, "could not renew the lease",
+        {{"lease", options_.lease}, {"why", MessageOf(answer.status())}});
+    return Deadline::After(interval() / 5, *options_.clock);
+  }
+  Observe(*answer, sent_at);
+  if (!GUARD("elector.lost", answer->held)) {
+    Log(Severity::kWarning, "the lease was lost", {{"lease", options_.lease}});
+    term.End();
+    return Deadline::Infinite();
+  }
+  term.Extend(sent + SafePartOf(options_.ttl));
+  return At(sent + interval());
+}
+
+// A lease that is not released expires, and until then nobody leads.
+void Candidate::Release(const Term& term, Deadline deadline) {
+  if (const absl::Status released = leases_.Release(term.fence(), deadline); !released.ok()) {
+    Log(Severity::kWarning, "could not give the lease up",
+        {{"lease", options_.lease}, {"why", MessageOf(released)}});
+  }
+}
+
+Deadline Candidate::EndIfExpired(Term& term) const {
+  if (!term.valid()) {
+    term.RunTimer();
+  }
+  return At(term.until());
+}
+
+}  // namespace engine::inline libhalo
