@@ -5,8 +5,8 @@
 // runs exactly once, on its own executor, which has work until then. Stop the store before you
 // destroy the executor's context.
 //
-// Asio's cancellation of any type ends Read and Next with kCancelled. The other operations go on,
-// because they may change the store. They end with their timeout or with Store::Stop.
+// Asio's cancellation of any type ends Read, Query and Next with kCancelled. The other operations
+// go on, and end with their timeout or with Store::Stop.
 //
 // g++ 12.2 destroys a lambda or a `{...}` twice if you write it inside the operand of co_await. So
 // give your function and your options a name first.
@@ -51,6 +51,7 @@ namespace internal {
 using Awaitable = boost::asio::use_awaitable_t<>;
 // A default argument `{}` would meet the fault of g++ 12.2.
 inline const WriteOptions kNoOptions;
+inline const ReadOptions kNoReadOptions;
 
 // Returns a token that is stopped when the slot is cancelled.
 template <class Slot>
@@ -107,23 +108,70 @@ auto Execute(Store& store, Function decide, const WriteOptions& options = intern
   return internal::Initiate<absl::StatusOr<Store::ResultOf<Function>>>(std::move(start), token);
 }
 
-// `read(const Reader&)` runs on a thread of the store. It returns a value that does not point into
-// the state, a StatusOr of one, or a Status. The operation completes with that or the store's
-// error. A cancellation is too late once `read` has begun.
+// `read(const Reader&)` runs on a thread of the store, and the operation completes with what
+// Store::Query returns. A cancellation is too late once `read` has begun. It replaces
+// `options.stop`.
+template <class Function, class Token = internal::Awaitable>
+auto Query(Store& store, Function read, const ReadOptions& options = internal::kNoReadOptions,
+           Token token = Token()) {
+  auto start = [&store, read = std::move(read), options = options](auto done, auto slot) mutable {
+    options.stop = slot.is_connected() ? internal::StopTokenOf(slot) : options.stop;
+    store.QueryAsync(std::move(read), options, std::move(done));
+  };
+  return internal::Initiate<QueryResult<Function>>(std::move(start), token);
+}
+
+// These work as Query. If `read` returns nothing, they complete with an absl::Status.
+template <class Function, class Token = internal::Awaitable>
+auto Read(Store& store, Function read, const ReadOptions& options, Token token = Token()) {
+  auto query = [read = std::move(read)](const Reader& state) mutable {
+    if constexpr (std::is_void_v<decltype(read(state))>) {
+      read(state);
+      return absl::OkStatus();
+    } else {
+      return read(state);
+    }
+  };
+  return asio::Query(store, std::move(query), options, std::move(token));
+}
 template <class Function, class Token = internal::Awaitable>
 auto Read(Store& store, Function read, Freshness freshness = Freshness::kLatest,
           std::optional<Duration> timeout = std::nullopt, Token token = Token()) {
-  using Result = typename OrError<std::invoke_result_t<Function&, const Reader&>>::Type;
-  auto start = [&store, read = std::move(read), freshness, timeout](auto done, auto slot) mutable {
-    const auto result = std::make_shared<Result>();
-    store.ReadAsync(
-        [read = std::move(read), result](const Reader& state) mutable { *result = read(state); },
-        [result, done = std::move(done)](const absl::Status& status) mutable {
-          done(status.ok() ? std::move(*result) : Result(status));
-        },
-        freshness, timeout, internal::StopTokenOf(slot));
+  return asio::Read(store, std::move(read), ReadOptions{freshness, timeout}, std::move(token));
+}
+
+// These four complete with what the store's calls of the same names return.
+template <class Token = internal::Awaitable>
+auto History(Store& store, const Stream& table, const std::string& key,
+             const HistoryOptions& options, Token token = Token()) {
+  auto start = [&store, table, key, options](auto done, auto /*slot*/) {
+    store.HistoryAsync(table, key, options, std::move(done));
   };
-  return internal::Initiate<Result>(std::move(start), token);
+  return internal::Initiate<absl::StatusOr<std::vector<Record>>>(std::move(start), token);
+}
+template <class State, class Token = internal::Awaitable>
+auto ReadAsOf(Store& store, const Table<State>& table, const std::string& key, const AsOf& point,
+              std::optional<Duration> timeout = std::nullopt, Token token = Token()) {
+  auto start = [&store, table, key, point, timeout](auto done, auto /*slot*/) {
+    store.ReadAsOfAsync(table, key, point, timeout, std::move(done));
+  };
+  return internal::Initiate<absl::StatusOr<State>>(std::move(start), token);
+}
+template <class Token = internal::Awaitable>
+auto Purge(Store& store, const Stream& table, std::optional<Duration> timeout = std::nullopt,
+           Token token = Token()) {
+  auto start = [&store, table, timeout](auto done, auto /*slot*/) {
+    store.PurgeAsync(table, timeout, std::move(done));
+  };
+  return internal::Initiate<absl::Status>(std::move(start), token);
+}
+template <class Token = internal::Awaitable>
+auto Erase(Store& store, const PersonKeys& keys, const std::string& person,
+           std::optional<Duration> timeout = std::nullopt, Token token = Token()) {
+  auto start = [&store, keys, person, timeout](auto done, auto /*slot*/) {
+    store.EraseAsync(keys, person, timeout, std::move(done));
+  };
+  return internal::Initiate<absl::Status>(std::move(start), token);
 }
 
 // These two complete with an absl::StatusOr<std::vector<Record>>, as Store::NextAsync does.
@@ -145,7 +193,7 @@ auto Next(Store& store, const std::vector<Stream>& streams, const MergedCheckpoi
 }
 
 // Runs `call()` on the threads of `pool`, an executor or a context, and completes with what it
-// returns. Use it for the calls that always block, such as Purge and History. It must not throw.
+// returns. Use it for the other calls that block, such as PastStore::Open. It must not throw.
 template <class Pool, class Function, class Token = internal::Awaitable>
 auto RunBlocking(Pool& pool, Function call, Token token = Token()) {
   auto start = [&pool, call = std::move(call)](auto done, auto /*slot*/) mutable {

@@ -80,7 +80,7 @@ class FlatTable : public EventTable<State> {
     return EventTable<State>::Append(std::move(key), EncodeFlat(event, kIdentifier()));
   }
 
-  // These two are private to Halo. They hide those of Stream.
+  // These three are private to Halo. They hide those of Stream.
   template <class Result, class Function, class... Leading>
   static absl::StatusOr<Result> CallWithEvent(const Function& function, const Record& record,
                                               Leading&&... leading) {
@@ -101,6 +101,16 @@ class FlatTable : public EventTable<State> {
       return false;
     } else {
       return Stream::kNeedsPlace<Function, Leading...>;
+    }
+  }();
+  template <class Function, class... Leading>
+  static constexpr bool kTakesEvent = [] {
+    if constexpr (std::disjunction_v<
+                      std::is_invocable<Function&, Leading..., const Event&, const Record&>,
+                      std::is_invocable<Function&, Leading..., const Event&>>) {
+      return true;
+    } else {
+      return Stream::kTakesEvent<Function, Leading...>;
     }
   }();
 

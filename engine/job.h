@@ -4,11 +4,15 @@
 #pragma once
 
 #include <concepts>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include <absl/status/status.h>
 
-#include "engine/record.h"
+#include "engine/checkpoint.h"
+#include "engine/table.h"
 #include "engine/term.h"
 
 namespace engine::inline libhalo {
@@ -28,8 +32,25 @@ struct JobOptions {
   // Starting it then blocks, and fails as Write does.
   bool starts_at_end = false;
   // After a failure a job pauses for about half a second, and twice as long after each further one,
-  // up to this time. It must be positive, and at most a day.
+  // up to this time. It must be 1 ms to 1 day.
   Duration longest_pause = std::chrono::seconds(30);
+  // After so many failures of one event in one process, the job appends a ParkedEvent to `parked`,
+  // and goes on with the next event. By default it never does.
+  int park_after = 0;
+  std::optional<EventLog> parked = {};
+  // A job without a checkpoint takes that of the job with this name, which then stops for good.
+  std::string former_name = {};
+};
+
+struct ParkedEvent {
+  // Parse reads the payload of a record in JobOptions::parked. It fails with kInvalidArgument.
+  static absl::StatusOr<ParkedEvent> Parse(std::string_view payload);
+  std::string ToString() const;
+
+  std::string job;
+  std::string stream;
+  Checkpoint before;  // A subscription from here begins with the event.
+  std::string error;
 };
 
 // A job's function can return this instead of `failure`, to choose the pause before its next

@@ -31,6 +31,10 @@ class PastStore {
   // These work as those of Store, and block only to read a table on disk. They fail with
   // kOutOfRange if they use a table that was compacted past the point. Reader::now is time().
   [[nodiscard]] absl::Status Read(const ReadFunction& read) const;
+  template <class Function>
+  [[nodiscard]] QueryResult<Function> Query(Function read) const {
+    return QueryBy(read, [this](const ReadFunction& keep) { return Read(keep); });
+  }
   template <class State>
   absl::StatusOr<State> Read(const Table<State>& table, std::string_view key) const {
     State state = State();

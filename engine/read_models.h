@@ -83,15 +83,40 @@ class UniqueIndex : public Index<State> {
             Index<State>::Define(table, std::move(name), std::move(keys_of), version, true)) {}
 };
 
+// Private to Halo. It returns a key in the order of the times, or none.
+std::string DueKeyOf(std::optional<Timestamp> time);
+
+// Orders a table's rows by the times at which they are due, for Store::RunWhenDue.
+template <class State>
+class DueIndex : public Index<State> {
+ public:
+  // `time_of` is a function of `const State&` that returns a std::optional<Timestamp>, or a pointer
+  // to such a member. A row without a time is never due.
+  template <class Function>
+  DueIndex(const Table<State>& table, std::string name, Function time_of,
+           std::optional<std::uint16_t> version = {})
+      : Index<State>(
+            table, std::move(name),
+            [time_of = std::move(time_of)](const State& state) {
+              return DueKeyOf(std::invoke(time_of, state));
+            },
+            version) {}
+};
+
 // Whether a write has failed because another row has its key in this unique index.
 bool IsKeyTaken(const Stream& index, const absl::Status& status);
+
+// The function of a derived table returns this instead of a state, to remove its row. A later event
+// of that key begins with State() again.
+absl::Status RemoveRow();
 
 // Folds the events of an EventTable or an EventLog again, under other keys. Read it like any table.
 template <class State>
 class DerivedTable : public Table<State> {
  public:
   // `keys_of(event)` returns Keys, and `evolve(state, event)` the next state of each of those keys.
-  // Both can take the event in any form that the source's own function can.
+  // Both can take the event in any form that the source's own function can. If `evolve` needs the
+  // row's key, it takes that as a `std::string_view` before the state.
   template <class Source, class KeysOf, class Evolve>
   DerivedTable(const Source& source, std::string name, KeysOf keys_of, Evolve evolve,
                StateCodec<State> codec = {})
@@ -99,11 +124,18 @@ class DerivedTable : public Table<State> {
                      FoldOf<Source>(std::move(evolve)), std::move(codec)) {}
 
  private:
+  template <class Source, class Evolve>
+  static constexpr bool kTakesKey = !Source::template kTakesEvent<Evolve, State>;
+
   template <class Evolve, class Source, class KeysOf>
   static Stream::Definition Define(const Source& source, std::string name, KeysOf keys_of) {
     Stream::Definition definition = Stream::DefineModel(source, std::move(name));
-    definition.needs_place =
-        Source::template kNeedsPlace<KeysOf> || Source::template kNeedsPlace<Evolve, State>;
+    if constexpr (kTakesKey<Source, Evolve>) {
+      definition.needs_place = Source::template kNeedsPlace<Evolve, std::string_view, State>;
+    } else {
+      definition.needs_place = Source::template kNeedsPlace<Evolve, State>;
+    }
+    definition.needs_place |= Source::template kNeedsPlace<KeysOf>;
     definition.keys_of_event = [keys_of = std::move(keys_of)](const Record& event) {
       return Keys::Of(Source::template CallWithEvent<Keys>(keys_of, event));
     };
@@ -112,8 +144,13 @@ class DerivedTable : public Table<State> {
 
   template <class Source, class Evolve>
   static typename Table<State>::FoldEvent FoldOf(Evolve evolve) {
-    return {[evolve = std::move(evolve)](State state, const Record& event) {
-      return Source::template CallWithEvent<State>(evolve, event, std::move(state));
+    return {[evolve = std::move(evolve)]([[maybe_unused]] std::string_view key, State state,
+                                         const Record& event) {
+      if constexpr (kTakesKey<Source, Evolve>) {
+        return Source::template CallWithEvent<State>(evolve, event, key, std::move(state));
+      } else {
+        return Source::template CallWithEvent<State>(evolve, event, std::move(state));
+      }
     }};
   }
 };

@@ -13,6 +13,7 @@
 #include <absl/functional/function_ref.h>
 
 #include "engine/checkpoint.h"
+#include "engine/outcome.h"
 #include "engine/read_models.h"
 #include "engine/table.h"
 
@@ -174,5 +175,17 @@ class ReadFunction : public std::function<absl::Status(const Reader& state)> {
     return result.status();
   }
 };
+
+// What Store::Query returns for a function.
+template <class Function>
+using QueryResult = typename OrError<std::invoke_result_t<Function&, const Reader&>>::Type;
+
+// Private to Halo. `run` runs a ReadFunction, and returns the status of that read.
+template <class Function, class Run>
+QueryResult<Function> QueryBy(Function& read, Run run) {
+  QueryResult<Function> result;
+  const absl::Status status = run([&](const Reader& state) { result = read(state); });
+  return status.ok() ? std::move(result) : QueryResult<Function>(status);
+}
 
 }  // namespace engine::inline libhalo

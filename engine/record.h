@@ -13,6 +13,7 @@
 
 #include "engine/base/clock.h"
 #include "engine/base/payload.h"
+#include "engine/metadata.h"
 
 namespace engine::inline libhalo {
 
@@ -85,6 +86,9 @@ struct Record {
   std::uint64_t checksum = 0;      // RowChecksum of all fields above and the payload.
   Digest digest = Digest::kEmpty;  // It covers the stream up to this record.
   Payload payload;                 // Opaque to the engine.
+  // It is that of the record's write, and no part of the row. Only subscribers, jobs and History
+  // get it.
+  Metadata metadata = {};
 };
 
 enum RecordFlag : std::uint16_t {
@@ -97,6 +101,8 @@ enum RecordFlag : std::uint16_t {
   kStateRecord = 8,
   // Postgres gave the record its position, its `tx` and its time, and so also computed its hashes.
   kPlaced = 16,
+  // The stream Store::MetadataLog has a record with the same `tx`.
+  kHasMetadata = 32,
 };
 
 // What compaction left of a stream. Of the rows at or below `position` only the newest of each

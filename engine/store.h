@@ -30,11 +30,12 @@
 #include "engine/base/log_sink.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
-#include "engine/freshness.h"
 #include "engine/health.h"
 #include "engine/job.h"
 #include "engine/outcome.h"
+#include "engine/person_keys.h"
 #include "engine/postgres/options.h"
+#include "engine/read_options.h"
 #include "engine/reader.h"
 #include "engine/subscription.h"
 #include "engine/table.h"
@@ -127,6 +128,8 @@ struct WriteOptions {
   std::optional<Duration> timeout = {};  // It replaces StoreOptions::timeout.
   // The waiting writes of different tenants take turns, and each tenant has its own retry keys.
   std::string tenant = {};
+  // It is stored once, if the write has records. Store::Open must have got Store::MetadataLog().
+  Metadata metadata = {};
 };
 
 struct WriteResult {
@@ -205,33 +208,57 @@ class Store {
   // Runs `read` once, on this thread. By default it sees every write that any process has
   // acknowledged before the call. If the call fails, `read` may have run and seen missing keys, so
   // discard what it has found. If `read` returns an error, so does the call.
-  [[nodiscard]] absl::Status Read(const ReadFunction& read,
-                                  Freshness freshness = Freshness::kLatest,
-                                  std::optional<Duration> timeout = {});
+  [[nodiscard]] absl::Status Read(const ReadFunction& read, const ReadOptions& options = {});
+  // Runs `read` on the thread of the callbacks, just before `done`.
+  void ReadAsync(ReadFunction read, const ReadOptions& options, Callback<absl::Status> done);
+
   // Works as Read, but returns what `read` returns, unless the read fails. That is a value that
   // does not point into the state, a StatusOr of one, or a Status.
   template <class Function>
-  [[nodiscard]] auto Query(Function read, Freshness freshness = Freshness::kLatest,
-                           std::optional<Duration> timeout = {}) {
-    typename OrError<std::invoke_result_t<Function&, const Reader&>>::Type result;
-    const auto keep = [&](const Reader& state) { result = read(state); };
-    const absl::Status status = Read(keep, freshness, timeout);
-    return status.ok() ? std::move(result) : decltype(result)(status);
+  [[nodiscard]] QueryResult<Function> Query(Function read, const ReadOptions& options = {}) {
+    return QueryBy(read, [&](const ReadFunction& keep) { return Read(keep, options); });
   }
-  // Runs `read` on the thread of the callbacks, just before `done`. A request to `stop` ends the
-  // call with kCancelled, unless `read` has begun.
-  void ReadAsync(ReadFunction read, Callback<absl::Status> done,
-                 Freshness freshness = Freshness::kLatest, std::optional<Duration> timeout = {},
-                 const std::stop_token& stop = {});
+  template <class Function>
+  void QueryAsync(Function read, const ReadOptions& options, Callback<QueryResult<Function>> done) {
+    const auto result = std::make_shared<QueryResult<Function>>();
+    ReadAsync(
+        [read = std::move(read), result](const Reader& state) mutable { *result = read(state); },
+        options,
+        [result, done = std::move(done)](const absl::Status& status) mutable {
+          done(status.ok() ? std::move(*result) : QueryResult<Function>(status));
+        });
+  }
+
   // Returns one key's state, or State() for a missing key.
   template <class State>
   absl::StatusOr<State> Read(const Table<State>& table, std::string_view key,
-                             Freshness freshness = Freshness::kLatest,
-                             std::optional<Duration> timeout = {}) {
+                             const ReadOptions& options = {}) {
     State state = State();
     const auto read = [&](const Reader& reader) { state = reader.Get(table, key); };
-    HALO_RETURN_IF_ERROR(Read(read, freshness, timeout));
+    HALO_RETURN_IF_ERROR(Read(read, options));
     return state;
+  }
+
+  // These four are short forms for a read whose options are only a freshness, and perhaps a
+  // timeout.
+  [[nodiscard]] absl::Status Read(const ReadFunction& read, Freshness freshness,
+                                  std::optional<Duration> timeout = {}) {
+    return Read(read, {freshness, timeout});
+  }
+  void ReadAsync(ReadFunction read, Callback<absl::Status> done,
+                 Freshness freshness = Freshness::kLatest, std::optional<Duration> timeout = {},
+                 const std::stop_token& stop = {}) {
+    ReadAsync(std::move(read), {freshness, timeout, stop}, std::move(done));
+  }
+  template <class Function>
+  [[nodiscard]] QueryResult<Function> Query(Function read, Freshness freshness,
+                                            std::optional<Duration> timeout = {}) {
+    return Query(std::move(read), {freshness, timeout});
+  }
+  template <class State>
+  absl::StatusOr<State> Read(const Table<State>& table, std::string_view key, Freshness freshness,
+                             std::optional<Duration> timeout = {}) {
+    return Read(table, key, {freshness, timeout});
   }
 
   // Returns the state that one key had at `point`, or State() if it had none. It folds the key's
@@ -244,12 +271,28 @@ class Store {
     HALO_ASSIGN_OR_RETURN(const auto state, FoldAsOf(table, key, point, timeout));
     return state == nullptr ? State() : *static_cast<const State*>(state.get());
   }
+  template <class State>
+  void ReadAsOfAsync(const Table<State>& table, std::string key, const AsOf& point,
+                     std::optional<Duration> timeout,
+                     std::type_identity_t<Callback<absl::StatusOr<State>>> done) {
+    InBackground<absl::StatusOr<State>>(
+        [table, key = std::move(key), point](Store& store, Duration left) {
+          return store.ReadAsOf(table, key, point, left);
+        },
+        timeout, std::move(done));
+  }
 
   // Returns the key's newest `limit` records, oldest first, and reads no others. For a StateTable
   // they go back only to the key's last removal, and as far as compaction has left them.
   absl::StatusOr<std::vector<Record>> History(const Stream& table, std::string_view key,
                                               std::size_t limit = SIZE_MAX,
                                               std::optional<Duration> timeout = {});
+  // Returns a page of those records. Fails with kAborted and IsHistoryChanged if `after` is not one
+  // of them, as after a restore.
+  absl::StatusOr<std::vector<Record>> History(const Stream& table, std::string_view key,
+                                              const HistoryOptions& options);
+  void HistoryAsync(const Stream& table, std::string key, const HistoryOptions& options,
+                    Callback<absl::StatusOr<std::vector<Record>>> done);
 
   // Never blocks; Subscription::Next reports errors.
   [[nodiscard]] Subscription Subscribe(const Stream& stream, Checkpoint after = {});
@@ -282,10 +325,8 @@ class Store {
   // crashes and restores. `react` runs as Write's function does, and sees its changes for all
   // earlier events. An event that it refuses is tried again after a pause, and never skipped.
   using React = std::function<Decision(const Reader& state, const Record& event)>;
-  [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> SubscribeAsLeader(const std::string& name,
-                                                                       const Stream& events,
-                                                                       React react,
-                                                                       JobOptions options = {});
+  [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> SubscribeAsLeader(
+      const std::string& name, const Stream& events, React react, const JobOptions& options = {});
 
   // Passes each page of the stream's events to `send`, in the process that holds the lease
   // `NAME/STREAM`, and then commits a checkpoint. So each event is sent at least once, in order.
@@ -294,7 +335,7 @@ class Store {
   using Send = std::function<absl::Status(const std::vector<Record>& events, Term& term)>;
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> RunOutbox(const std::string& name,
                                                                const Stream& events, Send send,
-                                                               JobOptions options = {});
+                                                               const JobOptions& options = {});
 
   // Works as the other RunOutbox, but `send` takes one event. After a failure the outbox goes on
   // with that event, and it commits its checkpoint about once a second.
@@ -302,7 +343,7 @@ class Store {
   template <SendsOneEvent Function>
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> RunOutbox(const std::string& name,
                                                                const Stream& events, Function send,
-                                                               JobOptions options = {}) {
+                                                               const JobOptions& options = {}) {
     return RunOutboxOfEvents(name, {events}, std::move(send), options);
   }
 
@@ -320,22 +361,39 @@ class Store {
   // These four work on several streams, whose events come in the order of a MergedSubscription.
   // The lease is `NAME/A.B`, with the streams' names in the order of their numbers. The job keeps
   // its place in each stream if a later release gives it another list.
-  [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> SubscribeAsLeader(const std::string& name,
-                                                                       std::vector<Stream> events,
-                                                                       React react,
-                                                                       JobOptions options = {});
+  [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> SubscribeAsLeader(
+      const std::string& name, std::vector<Stream> events, React react,
+      const JobOptions& options = {});
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> RunOutbox(const std::string& name,
                                                                std::vector<Stream> events,
-                                                               Send send, JobOptions options = {});
+                                                               Send send,
+                                                               const JobOptions& options = {});
   template <SendsOneEvent Function>
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> RunOutbox(const std::string& name,
                                                                std::vector<Stream> events,
                                                                Function send,
-                                                               JobOptions options = {}) {
+                                                               const JobOptions& options = {}) {
     return RunOutboxOfEvents(name, std::move(events), std::move(send), options);
   }
   absl::Status ResetJob(const std::string& name, std::vector<Stream> events,
                         const MergedCheckpoint& after = {});
+
+  // Calls `decide(const Reader&, std::string_view key, const State&)` for each row whose time has
+  // come by the store's clock, in the process that holds the lease `NAME/INDEX`. It runs as Write's
+  // function does. Its changes must give the row another time or none, so they take effect exactly
+  // once. A row that it refuses is tried again after a pause, and holds up no other.
+  using DecideDue = std::function<Decision(const Reader&, std::string_view key, const void* state)>;
+  template <class State, class Function>
+  [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> RunWhenDue(const std::string& name,
+                                                                const DueIndex<State>& index,
+                                                                Function decide,
+                                                                const JobOptions& options = {}) {
+    auto typeless = [decide = std::move(decide)](const Reader& state, std::string_view key,
+                                                 const void* row) mutable -> Decision {
+      return decide(state, key, *static_cast<const State*>(row));
+    };
+    return RunForDueRows(name, index, std::move(typeless), options);
+  }
 
   // Removes the checkpoints of a job that no process runs any more, so that Health stops listing
   // it. Fails with kNotFound if no process has started that job, and with kFailedPrecondition while
@@ -346,6 +404,15 @@ class Store {
   // ends the table's history. It also clears the free space of a directory, and each process
   // removes its older snapshots. Each step has the timeout. After any error, repeat the call.
   absl::Status Purge(const Stream& table, std::optional<Duration> timeout = {});
+  void PurgeAsync(const Stream& table, std::optional<Duration> timeout,
+                  Callback<absl::Status> done);
+
+  // Removes and purges a person's key, so that nobody can open what was sealed for that person. If
+  // a restore brings the key back, this process erases it again. After any error, repeat the call.
+  absl::Status Erase(const PersonKeys& keys, const std::string& person,
+                     std::optional<Duration> timeout = {});
+  void EraseAsync(const PersonKeys& keys, std::string person, std::optional<Duration> timeout,
+                  Callback<absl::Status> done);
 
   // Lets processes that do not declare the unique index `name` write to `table` again. Call it in
   // the release that no longer declares the index; it does nothing if the store has no such index.
@@ -368,6 +435,8 @@ class Store {
 
   // Every store has this stream, for Subscribe. DecodeAuditEntry reads its records.
   static const Stream& AuditLog();
+  // Give this stream to Open, in each program that writes or reads metadata.
+  static const Stream& MetadataLog();
 
  private:
   friend class PastStore;
@@ -397,12 +466,28 @@ class Store {
     return write;
   }
 
+  // Makes a call that blocks on a thread of the store. It gets what is left of the timeout.
+  template <class Result, class Call>
+  void InBackground(Call call, std::optional<Duration> timeout, Callback<Result> done) {
+    const auto result = std::make_shared<Result>();
+    RunInBackground([call = std::move(call), result](
+                        Store& store, Duration left) { *result = call(store, left); },
+                    timeout,
+                    [result, done = std::move(done)](const absl::Status& status) mutable {
+                      done(status.ok() ? std::move(*result) : Result(status));
+                    });
+  }
+  void RunInBackground(std::function<void(Store& store, Duration left)> call,
+                       std::optional<Duration> timeout, Callback<absl::Status> done);
+
   absl::StatusOr<Stream::Definition::State> FoldAsOf(const Stream& table, std::string_view key,
                                                      const AsOf& point,
                                                      std::optional<Duration> timeout);
   absl::StatusOr<std::unique_ptr<Job>> RunOutboxOfEvents(const std::string& name,
                                                          std::vector<Stream> events, SendOne send,
-                                                         JobOptions options);
+                                                         const JobOptions& options);
+  absl::StatusOr<std::unique_ptr<Job>> RunForDueRows(const std::string& name, const Stream& index,
+                                                     DecideDue decide, const JobOptions& options);
   absl::StatusOr<WriteResult> Commit(const TypelessWrite& write, const WriteOptions& options);
   void CommitAsync(TypelessWrite write, const WriteOptions& options,
                    Callback<absl::StatusOr<WriteResult>> done);

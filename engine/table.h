@@ -68,8 +68,9 @@ class Stream {
     StreamSpec spec;
     bool holds_events = true;
     bool names_retention = false;  // Otherwise that of `spec` is only the default.
-    // `before` is null for a new key.
-    std::function<absl::StatusOr<State>(const void* before, const Record&)> evolve = {};
+    // `before` is null for a new row. In a derived table, its key need not be the record's.
+    std::function<absl::StatusOr<State>(const void* before, std::string_view key, const Record&)>
+        evolve = {};
     bool needs_place = false;  // A function may act on a record's position or time.
     std::uint16_t version = 1;
     std::function<std::string(const void*)> save = {};
@@ -79,7 +80,8 @@ class Stream {
     // The state may have a hash map, so equal ones may be saved with their bytes in other orders.
     bool may_reorder = true;
     // Optional. It works as `evolve`, but may move from `before`.
-    std::function<absl::StatusOr<State>(void* before, const Record&)> consume = {};
+    std::function<absl::StatusOr<State>(void* before, std::string_view key, const Record&)>
+        consume = {};
 
     // A read model has its source's number, and one of these two functions.
     std::shared_ptr<const Stream> source = {};
@@ -92,7 +94,7 @@ class Stream {
   StreamId id() const { return definition_->spec.id; }
   const std::string& name() const { return definition_->spec.name; }
 
-  // These two are private to Halo. The first gives a function the record, or only its payload.
+  // These three are private to Halo. The first gives a function the record, or only its payload.
   template <class Result, class Function, class... Leading>
   static absl::StatusOr<Result> CallWithEvent(Function& function, const Record& event,
                                               Leading&&... leading) {
@@ -104,6 +106,10 @@ class Stream {
   }
   template <class Function, class... Leading>
   static constexpr bool kNeedsPlace = !kIsPlaceable<Function> && TakesRecord<Function, Leading...>;
+  template <class Function, class... Leading>
+  static constexpr bool kTakesEvent =
+      std::disjunction_v<std::is_invocable<Function&, Leading..., const Record&>,
+                         std::is_invocable<Function&, Leading..., std::string_view>>;
 
  protected:
   explicit Stream(Definition definition)
@@ -221,19 +227,21 @@ class Table : public Stream {
                 "a state must be a value, or a shared_ptr to const");
 
  protected:
-  using Fold = std::function<absl::StatusOr<State>(const State* before, const Record&)>;
+  using Fold = std::function<absl::StatusOr<State>(const State* before, std::string_view key,
+                                                   const Record&)>;
 
   Table(Definition definition, Fold fold, StateCodec<State> codec)
       : Stream(Complete(std::move(definition), std::move(fold), std::move(codec))) {}
 
   struct FoldEvent {
-    std::function<absl::StatusOr<State>(State state, const Record& event)> evolve;
+    std::function<absl::StatusOr<State>(std::string_view key, State state, const Record& event)>
+        evolve;
   };
   Table(Definition definition, const FoldEvent& fold, StateCodec<State> codec)
       : Table(
             WithConsume(std::move(definition), fold),
-            [fold](const State* before, const Record& event) {
-              return fold.evolve(before == nullptr ? State() : *before, event);
+            [fold](const State* before, std::string_view key, const Record& event) {
+              return fold.evolve(key, before == nullptr ? State() : *before, event);
             },
             std::move(codec)) {}
 
@@ -246,16 +254,17 @@ class Table : public Stream {
   }
 
   static Definition WithConsume(Definition definition, const FoldEvent& fold) {
-    definition.consume = [fold](void* before, const Record& event) {
-      return Share(fold.evolve(std::move(*static_cast<State*>(before)), event));
+    definition.consume = [fold](void* before, std::string_view key, const Record& event) {
+      return Share(fold.evolve(key, std::move(*static_cast<State*>(before)), event));
     };
     return definition;
   }
 
   static Definition Complete(Definition definition, Fold fold, StateCodec<State> codec) {
     definition.spec.keyed = true;
-    definition.evolve = [fold = std::move(fold)](const void* before, const Record& record) {
-      return Share(fold(static_cast<const State*>(before), record));
+    definition.evolve = [fold = std::move(fold)](const void* before, std::string_view key,
+                                                 const Record& record) {
+      return Share(fold(static_cast<const State*>(before), key, record));
     };
     definition.version = codec.version;
     definition.reuse_across_builds = codec.reuse_across_builds;
@@ -292,7 +301,11 @@ class EventTable : public Table<State> {
              StateCodec<State> codec = {})
       : Table<State>({.spec = {.id = StreamId{number}, .name = std::move(name)},
                       .needs_place = evolve.needs_place},
-                     typename Table<State>::FoldEvent{evolve}, std::move(codec)) {}
+                     typename Table<State>::FoldEvent{
+                         [evolve](std::string_view /*key*/, State state, const Record& event) {
+                           return evolve(std::move(state), event);
+                         }},
+                     std::move(codec)) {}
 
   Change Append(std::string key, std::string event) const {
     return {*this, std::move(key), std::move(event)};
@@ -333,7 +346,9 @@ class StateTable : public Table<State> {
              .holds_events = false,
              .names_retention = retention.has_value(),
              .needs_place = decode.needs_place},
-            [decode](const State* /*before*/, const Record& record) { return decode(record); },
+            [decode](const State* /*before*/, std::string_view /*key*/, const Record& record) {
+              return decode(record);
+            },
             std::move(codec)) {}
 };
 

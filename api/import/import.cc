@@ -7,7 +7,6 @@
 #include "api/common/json_fields.h"
 #include "api/import/checker.h"
 #include "api/import/journal_builder.h"
-#include "engine/base/guard.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -17,30 +16,6 @@
 
 namespace api::importing {
 namespace {
-
-// Equal digests imply equal records, and so an equal head of the audit.
-absl::Status VerifyCopy(const Checker& sent, engine::Loader& target) {
-  Checker stored({}, nullptr);
-  RETURN_IF_ERROR(target.ReadJournal(stored));
-  RETURN_IF_ERROR(stored.Finish());
-  for (const engine::StreamSpec& spec : schemas::Streams()) {
-    const Checker::Stream& ours = sent.stream(spec.id);
-    const Checker::Stream& theirs = stored.stream(spec.id);
-    if (!GUARD("import.same-records", ours.rows == theirs.rows && ours.end == theirs.end)) {
-      return absl::DataLossError(absl::StrFormat(
-          "stream %s should have %d records and digest %016x, but has %d and %016x", spec.name,
-          ours.rows, Raw(ours.end.digest), theirs.rows, Raw(theirs.end.digest)));
-    }
-  }
-  for (const auto& [table, rows] : sent.tables()) {
-    ASSIGN_OR_RETURN(const std::int64_t found, target.CountRows(*table));
-    if (!GUARD("import.same-rows", std::cmp_greater_equal(found, rows))) {
-      return absl::DataLossError(
-          absl::StrFormat("table %s should have %d rows, but has %d", table->name, rows, found));
-    }
-  }
-  return absl::OkStatus();
-}
 
 // Returns the store's id.
 absl::StatusOr<std::string> BeginLineage(Checker& sent, const engine::Loader& target) {
@@ -68,7 +43,7 @@ absl::StatusOr<Report> Import(const Source& source, engine::Loader* target) {
   report.digests = checker.StateDigests();
   if (report.copied.empty()) {
     for (const engine::StreamSpec& spec : schemas::Streams()) {
-      report.AddCount((spec.chained ? "" : "journal/") + spec.name, checker.stream(spec.id).rows);
+      report.AddCount((spec.chained ? "" : "journal/") + spec.name, checker.rows_of(spec.id));
     }
     for (const auto& [table, rows] : checker.tables()) {
       report.AddCount(table->label, rows);
@@ -78,7 +53,7 @@ absl::StatusOr<Report> Import(const Source& source, engine::Loader* target) {
     if (report.is_new_store && checker.last_tx() != engine::Tx::kBeforeFirst) {
       RETURN_IF_ERROR(BeginLineage(checker, *target).status());
     }
-    RETURN_IF_ERROR(At("verify", VerifyCopy(checker, *target)));
+    RETURN_IF_ERROR(At("verify", checker.VerifyCopy(schemas::Streams(), *target)));
     RETURN_IF_ERROR(target->Commit());
   }
   return report;

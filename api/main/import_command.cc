@@ -12,6 +12,7 @@
 #include "engine/postgres/admin/loader.h"
 #include "engine/postgres/migrate.h"
 #include "engine/sqlite/load.h"
+#include "engine/sqlite/moved_mark.h"
 #include "schemas/streams.h"
 
 namespace api {
@@ -94,7 +95,7 @@ absl::StatusOr<importing::Report> ImportFromDirectory(const ImportConfig& config
     return report;
   }
   // The import has committed, so a source that cannot be written does not fail it.
-  if (const absl::Status marked = MarkAsMoved(dir); !marked.ok()) {
+  if (const absl::Status marked = engine::sqlite::MarkAsMoved(dir); !marked.ok()) {
     report.notes.push_back("do not serve the source again, which could not be marked as moved: " +
                            engine::MessageOf(marked));
   }

@@ -2,26 +2,16 @@
 
 #include <algorithm>
 #include <array>
-#include <filesystem>
-
-#include <fcntl.h>
 
 #include "api/main/unimported.h"
-#include "engine/base/disk.h"
 #include "engine/base/guard.h"
-#include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
 #include "engine/sqlite/backend.h"
 #include "engine/sqlite/load.h"
+#include "engine/sqlite/moved_mark.h"
 #include "schemas/streams.h"
 
 namespace api {
-namespace {
-
-constexpr char kMovedMark[] = "/moved";
-
-}  // namespace
-
 bool MayMakeStore(const Settings& settings) {
   constexpr std::array kOfOneStore = {"killswitch-key-file", "workload-key-file",
                                       "audit-signing-key-file", "expect-store"};
@@ -32,12 +22,7 @@ bool MayMakeStore(const Settings& settings) {
 }
 
 absl::Status CheckDataDirectory(const std::string& dir, bool may_make_store) {
-  if (std::error_code error; std::filesystem::exists(dir + kMovedMark, error)) {
-    return absl::FailedPreconditionError(
-        "an import has moved the store out of " + dir +
-        ", which lacks all later kills and revocations; use the import's target, or remove " + dir +
-        kMovedMark + " if nobody has used that");
-  }
+  RETURN_IF_ERROR(engine::sqlite::CheckNotMoved(dir));
   if (!may_make_store && !engine::sqlite::HoldsStore(dir)) {
     return absl::FailedPreconditionError(
         dir +
@@ -46,17 +31,6 @@ absl::Status CheckDataDirectory(const std::string& dir, bool may_make_store) {
         "--data-dir " +
         dir + "`");
   }
-  return absl::OkStatus();
-}
-
-absl::Status MarkAsMoved(const std::string& dir) {
-  const std::string path = dir + kMovedMark;
-  const engine::Fd mark(open(path.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
-  const engine::Fd folder(open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (mark.get() < 0 || engine::SystemDisk().Sync(folder.get()) != 0) {
-    return engine::DiskError("making " + path);
-  }
-  engine::LeaveToOwner(path);
   return absl::OkStatus();
 }
 

@@ -17,9 +17,6 @@ bool MayMakeStore(const Settings& settings);
 // store and none may be made.
 absl::Status CheckDataDirectory(const std::string& dir, bool may_make_store);
 
-// Marks the source of a finished import.
-absl::Status MarkAsMoved(const std::string& dir);
-
 // Does for a data directory what `migrate` does for a database, and returns the report.
 absl::StatusOr<std::string> MigrateDataDirectory(const std::string& dir, bool is_new_store);
 

@@ -24,6 +24,10 @@ struct Timestamp {
   auto operator<=>(const Timestamp&) const = default;
 };
 
+constexpr Timestamp operator+(Timestamp time, Duration later) {
+  return {time.micros + later / std::chrono::microseconds(1)};
+}
+
 // RFC 3339 in UTC with trailing zeros of the fraction trimmed, as every answer and audit entry
 // shows it: `2026-11-30T15:08:32.000125Z`, `2026-11-30T15:08:32Z`. Years 0001 to 9999.
 std::string FormatTimestamp(Timestamp time);

@@ -22,7 +22,7 @@ Compaction::Compaction(Engine& engine, TrustedClock& clock, const CompactionOpti
       elector_(engine.leases(),
                {.lease = options.lease,
                 .ttl = options.lease_ttl,
-                .skew = &clock_skew_,
+                .skew = options.expects_same_clock ? &clock_skew_ : nullptr,
                 .on_term = std::bind_front(&Roster::AddTerm, &roster),
                 .may_lead = is_own_store_},
                [this](Term& term) { Lead(term); }) {

@@ -33,6 +33,8 @@ struct CompactionOptions {
   std::string lease = "compaction";
   // Optional. It ends each run, gets the trusted time, and may block.
   std::function<absl::Status(Timestamp now, const Retentions& in_force)> after_run = {};
+  // It is false if the program has given the store a clock of its own, as a test does.
+  bool expects_same_clock = true;
 };
 
 // Thread-safe. Works on threads of its own.

@@ -34,11 +34,15 @@ bool ExpiresInTime(const Row& row, Timestamp now, Duration candidates_ttl) {
   return !(After(now, ttl) < row.expires_at.value_or(Timestamp{}));
 }
 
-LeaseAnswer Answer(bool held, const Row* row, Timestamp now) {
-  LeaseAnswer answer{.held = held, .token = 0, .expires_at = {}, .now = now};
+LeaseAnswer Answer(bool held, const Row* row, Timestamp now, const Clock* store_clock) {
+  LeaseAnswer answer{.held = held,
+                     .token = 0,
+                     .expires_at = {},
+                     .now = store_clock == nullptr ? now : store_clock->Now()};
   if (row != nullptr) {
     answer.token = row->number;
     answer.expires_at = row->expires_at.value_or(Timestamp{});
+    answer.expires_at.micros += answer.now.micros - now.micros;
   }
   return answer;
 }
@@ -98,14 +102,14 @@ absl::StatusOr<LeaseAnswer> RowLeases::Acquire(const std::string& name, const st
     const bool live = row != nullptr && row->IsLive(now) &&
                       GUARD("lease.clock-set-back", ExpiresInTime(*row, now, ttl));
     if (live && row->value != holder) {
-      answer = Answer(false, row, now);
+      answer = Answer(false, row, now, store_clock_);
       return Verdict::Keep();
     }
     const std::uint64_t last = row == nullptr ? 0 : row->number;
     const Row next{.value = holder,
                    .number = live ? last : NextToken(last, kEpoch, now),
                    .expires_at = After(now, ttl)};
-    answer = Answer(true, &next, now);
+    answer = Answer(true, &next, now, store_clock_);
     return Verdict::Put(next);
   };
   RETURN_IF_ERROR(rows_.Change(LeaseKey(name), decide, deadline));
@@ -119,12 +123,12 @@ absl::StatusOr<LeaseAnswer> RowLeases::Renew(const Fence& term, Duration ttl, De
   LeaseAnswer answer;
   const auto decide = [&](const Row* row, Timestamp now) {
     if (row == nullptr || !row->IsLive(now) || !IsTermOf(*row, term)) {
-      answer = Answer(false, row, now);
+      answer = Answer(false, row, now, store_clock_);
       return Verdict::Keep();
     }
     Row next = *row;
     next.expires_at = After(now, ttl);
-    answer = Answer(true, &next, now);
+    answer = Answer(true, &next, now, store_clock_);
     return Verdict::Put(std::move(next));
   };
   RETURN_IF_ERROR(rows_.Change(LeaseKey(term.lease), decide, deadline));

@@ -29,8 +29,10 @@ class RowLeases final : public Leases {
   // The epoch in its tokens: a store in one process has one life.
   static constexpr std::uint64_t kEpoch = 1;
 
-  // `rows` must outlive the object.
-  explicit RowLeases(Rows& rows) : rows_(rows) {}
+  // Leases expire by the clock of `rows`. Answers have the times of `store_clock`, if that is
+  // another one. Both must outlive the object.
+  explicit RowLeases(Rows& rows, const Clock* store_clock = nullptr)
+      : rows_(rows), store_clock_(store_clock) {}
 
   absl::StatusOr<LeaseAnswer> Acquire(const std::string& name, const std::string& holder,
                                       Duration ttl, Deadline deadline) override;
@@ -52,6 +54,7 @@ class RowLeases final : public Leases {
   void Unlock(const std::set<std::string>& names);
 
   Rows& rows_;
+  const Clock* const store_clock_;
   Mutex mutex_;
   CondVar unlocked_;
   std::set<std::string> locked_ ABSL_GUARDED_BY(mutex_);

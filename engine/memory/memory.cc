@@ -28,8 +28,12 @@ std::vector<Record>::const_iterator FirstAfter(const std::vector<Record>& rows, 
 
 class MemoryJournal final : public Engine, public Journal {
  public:
-  MemoryJournal(Catalogue catalogue, const Clock& clock)
-      : catalogue_(std::move(catalogue)), clock_(clock), tails_(EmptyTails(catalogue_)) {
+  MemoryJournal(Catalogue catalogue, const Clock& clock, const Clock* lease_clock)
+      : catalogue_(std::move(catalogue)),
+        clock_(clock),
+        lease_rows_(lease_clock == nullptr ? clock : *lease_clock),
+        leases_(lease_rows_, lease_clock == nullptr ? nullptr : &clock),
+        tails_(EmptyTails(catalogue_)) {
     for (const StreamSpec& spec : catalogue_) {
       rows_[spec.id];
     }
@@ -69,7 +73,8 @@ class MemoryJournal final : public Engine, public Journal {
   const Clock& clock_;
   MemoryRows state_{clock_};
   RowKeyValue key_value_{state_};
-  RowLeases leases_{state_};
+  MemoryRows lease_rows_;
+  RowLeases leases_;
   LocalPresence presence_{clock_};
   const std::unique_ptr<Budgets> budgets_ = MakeBudgets(clock_);
   Turn lock_;  // An open transaction holds it.
@@ -265,8 +270,8 @@ CommitOutcome MemoryJournal::Take(std::vector<Record> rows, std::vector<KeptAnsw
 
 }  // namespace
 
-std::unique_ptr<Engine> Open(Catalogue catalogue, const Clock& clock) {
-  return std::make_unique<MemoryJournal>(std::move(catalogue), clock);
+std::unique_ptr<Engine> Open(Catalogue catalogue, const Clock& clock, const Clock* lease_clock) {
+  return std::make_unique<MemoryJournal>(std::move(catalogue), clock, lease_clock);
 }
 
 }  // namespace engine::memory::inline libhalo

@@ -13,7 +13,8 @@
 namespace engine::memory::inline libhalo {
 
 // REQUIRES: `catalogue` is ascending by stream number. `clock` outlives the engine: it is the
-// store's clock.
-std::unique_ptr<Engine> Open(Catalogue catalogue, const Clock& clock = SystemClock());
+// store's clock. Leases expire by `lease_clock`, if that is given.
+std::unique_ptr<Engine> Open(Catalogue catalogue, const Clock& clock = SystemClock(),
+                             const Clock* lease_clock = nullptr);
 
 }  // namespace engine::memory::inline libhalo

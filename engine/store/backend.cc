@@ -5,10 +5,13 @@
 #include "engine/base/guard.h"
 #include "engine/memory/memory.h"
 #include "engine/postgres/admin/inspect.h"
+#include "engine/postgres/admin/loader.h"
 #include "engine/postgres/migrate.h"
 #include "engine/postgres/postgres.h"
 #include "engine/sqlite/backend.h"
 #include "engine/sqlite/catalogue.h"
+#include "engine/sqlite/load.h"
+#include "engine/sqlite/moved_mark.h"
 #include "engine/store/own_streams.h"
 
 namespace engine::inline libhalo {
@@ -65,9 +68,11 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenBackendAt(const std::string& where,
                                                       const Catalogue& catalogue,
                                                       const StoreOptions& options) {
   if (where == kInMemory) {
-    return memory::Open(catalogue, *options.clock);
+    // A test may move the store's clock by days, which must not end the terms of its jobs.
+    return memory::Open(catalogue, *options.clock, &SystemClock());
   }
   if (!IsPostgresAddress(where)) {
+    RETURN_IF_ERROR(sqlite::CheckNotMoved(where));
     // If this fails, the store is new, or Open reports the cause.
     if (const auto stored = file::ReadCatalogue(where); stored.ok()) {
       RETURN_IF_ERROR(CheckSameProgram(*stored, catalogue));
@@ -81,6 +86,25 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenBackendAt(const std::string& where,
     RETURN_IF_ERROR(postgres::Migrate(database).status());
   }
   return postgres::Open(catalogue, database);
+}
+
+absl::StatusOr<std::unique_ptr<Loader>> BeginLoadAt(const std::string& where,
+                                                    const Catalogue& catalogue,
+                                                    const StoreOptions& options) {
+  if (where == kInMemory) {
+    return absl::InvalidArgumentError("a store in memory could not be opened after its import");
+  }
+  if (!IsPostgresAddress(where)) {
+    return sqlite::BeginLoad(catalogue, where);
+  }
+  ASSIGN_OR_RETURN(const postgres::Options database, PostgresOptionsOf(where, options));
+  ASSIGN_OR_RETURN(const Catalogue stored, postgres::ReadCatalogue(database));
+  RETURN_IF_ERROR(CheckSameProgram(stored, catalogue));
+  // A migration cannot be undone, and a store that exists may turn out not to be empty.
+  if (options.migrate && stored.empty()) {
+    RETURN_IF_ERROR(postgres::Migrate(database).status());
+  }
+  return postgres::BeginLoad(catalogue, database);
 }
 
 absl::StatusOr<std::shared_ptr<Engine>> OpenBackendForReading(const std::string& where,

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "engine/backend/engine.h"
+#include "engine/backend/load.h"
 #include "engine/store.h"
 
 namespace engine::inline libhalo {
@@ -14,6 +15,11 @@ StoreOptions WithClockOf(const std::string& where, StoreOptions options);
 absl::StatusOr<std::shared_ptr<Engine>> OpenBackendAt(const std::string& where,
                                                       const Catalogue& catalogue,
                                                       const StoreOptions& options);
+
+// Fails as OpenBackendAt does, and with TargetNotEmptyError.
+absl::StatusOr<std::unique_ptr<Loader>> BeginLoadAt(const std::string& where,
+                                                    const Catalogue& catalogue,
+                                                    const StoreOptions& options);
 
 // Changes nothing. The engine's catalogue may lack streams of `wanted`.
 absl::StatusOr<std::shared_ptr<Engine>> OpenBackendForReading(const std::string& where,

@@ -5,12 +5,14 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/store/call.h"
+#include "engine/tables/metadata_log.h"
 #include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
 namespace {
 
 constexpr std::size_t kReaderThreads = 8;
+constexpr std::size_t kLeaseThreads = 4;
 constexpr std::int64_t kHeartbeatLagMicros = 1'000'000;
 // After Stop, calls may go on for this long.
 constexpr Duration kCallsGrace = std::chrono::milliseconds(250);
@@ -33,6 +35,8 @@ StoreCore::StoreCore(std::shared_ptr<Engine> backend, Declarations declared, Sto
       options_(std::move(options)),
       callbacks_(options_.max_calls),
       readers_("store-reader", kReaderThreads),
+      lease_callers_("store-leases", kLeaseThreads),
+      background_("store-calls", kReaderThreads),
       replays_(std::max(1, options_.postgres.max_conns / 4)) {}
 
 // Each step ends the threads that use what the next one destroys.
@@ -41,8 +45,10 @@ StoreCore::~StoreCore() {
   callbacks_.Stop();
   timers_.Stop(kCallsGrace);
   timers_.Join();
+  background_.Finish();
   callbacks_.Finish();
   readers_.Finish();
+  lease_callers_.Finish();
   repairer_.reset();
   if (runtime_ != nullptr) {
     runtime_->EndCompaction();
@@ -98,21 +104,25 @@ Lane& StoreCore::LaneOf(const Stream& stream) {
   return stream.definition().spec.chained ? runtime_->audit() : runtime_->main();
 }
 
+absl::Status StoreCore::AddMetadata(const View& view, std::span<Record> records,
+                                    Deadline deadline) {
+  const StreamView* log = view.Find(kMetadataStream);
+  return log == nullptr ? absl::OkStatus()
+                        : AttachMetadata(runtime_->journal(), log->position, records, deadline);
+}
+
 void StoreCore::AfterChange(const std::vector<Stream>& streams, const View& seen, Deadline deadline,
-                            Timers::Task then, const Term* term, const std::stop_token& stop) {
+                            Timers::Task then, const std::stop_token& stop) {
   // The calls that wait for the same thing share a condition, so a new view checks that only once.
   Lane& lane = LaneOf(streams.front());
   std::vector<Timers::Condition> changes;
-  changes.reserve(streams.size() + 2);
+  changes.reserve(streams.size() + 1);
   changes.push_back({{&lane}, [&lane] { return !CheckHealthy(*lane.Last()).ok(); }});
   for (const Stream& stream : streams) {
     const StreamId id = stream.id();
     const Digest end = seen.Find(id)->digest;
     changes.push_back({{&lane, Raw(id), Raw(end)},
                        [&lane, id, end] { return lane.Last()->Find(id)->digest != end; }});
-  }
-  if (term != nullptr) {
-    changes.push_back({{term}, [term] { return !term->valid(); }});
   }
   timers_.Add(timers_.NewKey(deadline), std::move(then), std::move(changes), stop);
 }

@@ -8,7 +8,8 @@
 #include "engine/runtime/runtime.h"
 #include "engine/store.h"
 #include "engine/store/callbacks.h"
-#include "engine/store/job_list.h"
+#include "engine/store/erasures.h"
+#include "engine/store/jobs/job_list.h"
 #include "engine/store/repairer.h"
 #include "engine/store/timers.h"
 #include "engine/store/turns.h"
@@ -37,9 +38,14 @@ class StoreCore {
   Callbacks& callbacks() { return callbacks_; }
   // These threads read pages from the database for the subscribers.
   Workers& readers() { return readers_; }
+  // These threads acquire, renew and release the leases of the jobs.
+  Workers& lease_callers() { return lease_callers_; }
+  // These threads make the Async calls that block, such as HistoryAsync.
+  Workers& background() { return background_; }
   // A replay of the past keeps a connection to its end, so only a few run at once.
   Turns& replays() { return replays_; }
   PageCache& pages() { return *pages_; }
+  Erasures& erasures() { return erasures_; }
   JobList& jobs() { return jobs_; }
   Deadline NewDeadline(std::optional<Duration> timeout = {}) const {
     return Deadline::After(timeout.value_or(options_.timeout));
@@ -50,12 +56,13 @@ class StoreCore {
   Timestamp Now();
 
   Lane& LaneOf(const Stream& stream);
+  // Works as AttachMetadata, for records that `view` has. It does nothing without that log.
+  absl::Status AddMetadata(const View& view, std::span<Record> records, Deadline deadline);
 
-  // Runs `then` once a stream's end or health differs from `seen`, `deadline` has passed, `term`
-  // has ended, or the store or `stop` has stopped. It must not block.
-  // REQUIRES: the streams are of one lane.
+  // Runs `then` once a stream's end or health differs from `seen`, `deadline` has passed, or the
+  // store or `stop` has stopped. It must not block. REQUIRES: the streams are of one lane.
   void AfterChange(const std::vector<Stream>& streams, const View& seen, Deadline deadline,
-                   Timers::Task then, const Term* term = nullptr, const std::stop_token& stop = {});
+                   Timers::Task then, const std::stop_token& stop = {});
 
  private:
   void BeginShutdownOfBackend();
@@ -67,6 +74,9 @@ class StoreCore {
   Timers timers_;
   JobList jobs_;
   Workers readers_;
+  Workers lease_callers_;
+  Workers background_;
+  Erasures erasures_;
   Turns replays_;
   std::unique_ptr<Runtime> runtime_;
   Tx tx_at_start_ = Tx::kBeforeFirst;

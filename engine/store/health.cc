@@ -7,6 +7,7 @@
 #include "engine/runtime/metrics.h"
 #include "engine/store/call.h"
 #include "engine/store/core.h"
+#include "engine/store/jobs/stored_checkpoint.h"
 #include "engine/store/own_streams.h"
 #include "engine/tables/disk/disk_tables.h"
 #include "engine/tables/disk/folder_status.h"
@@ -59,7 +60,8 @@ void AddLags(const StoreCore& core, const View& view, std::map<std::string, JobH
     }
   }
   for (const TableRowPtr& row : checkpoints) {
-    if (!listed.contains(row->key) && !StreamsOfLease(core, row->key).empty()) {
+    if (!listed.contains(row->key) && !IsMarkOfRenaming(row->state.get()) &&
+        !StreamsOfLease(core, row->key).empty()) {
       jobs.try_emplace(row->key);
     }
   }

@@ -1,5 +1,7 @@
 #include "engine/store/key_history.h"
 
+#include <deque>
+
 #include "engine/backend/row_damage.h"
 #include "engine/base/guard.h"
 #include "engine/store/call.h"
@@ -42,6 +44,127 @@ absl::StatusOr<std::vector<Record>> KeyHistory::Read(std::size_t limit) const {
   RETURN_IF_ERROR(Walk(limit, CollectPagesIn(records)));
   std::ranges::reverse(records);
   return records;
+}
+
+absl::StatusOr<std::optional<std::vector<Record>>> KeyHistory::ReadPage(
+    const HistoryOptions& options) const {
+  ASSIGN_OR_RETURN(const TableRowPtr row, row_);
+  if (options.after) {
+    ASSIGN_OR_RETURN(const bool is_own, IsOwnRecord(*options.after));
+    if (!GUARD("library.page-of-own-key", is_own)) {
+      return std::nullopt;
+    }
+  }
+  if (row == nullptr || options.limit == 0) {
+    return std::vector<Record>();
+  }
+  if (!options.descending && table_.definition().holds_events) {
+    ASSIGN_OR_RETURN(auto scanned, ScanForward(*row, options));
+    if (scanned) {
+      return scanned;
+    }
+  }
+  const Position passed = options.after.value_or(Checkpoint()).position();
+  std::deque<Record> page;  // The newest comes first.
+  const auto take = [&](Record& record) {
+    if ((options.since && record.at < *options.since) ||
+        (!options.descending && record.position <= passed)) {
+      return false;
+    }
+    if (record.position != passed && (!options.until || record.at < *options.until)) {
+      page.push_back(std::move(record));
+    }
+    if (page.size() > options.limit) {
+      page.pop_front();
+    }
+    return !options.descending || page.size() < options.limit;
+  };
+  const Checkpoint newest(row->position, row->digest);
+  RETURN_IF_ERROR(options.descending ? WalkBack(options.after.value_or(newest),
+                                                std::min(options.limit, kHistoryPageRows) + 1, take)
+                                     : WalkBack(newest, kHistoryPageRows, take));
+  if (!options.descending) {
+    std::ranges::reverse(page);
+  }
+  return std::vector(std::move_iterator(page.begin()), std::move_iterator(page.end()));
+}
+
+// It gives up once it has read as many rows as the key has, so it at most doubles the cost.
+absl::StatusOr<std::optional<std::vector<Record>>> KeyHistory::ScanForward(
+    const TableRow& row, const HistoryOptions& options) const {
+  const std::uint64_t rows_of_each = Raw(row.position) / row.records;
+  if (row.records < kHistoryPageRows || options.limit > row.records / rows_of_each) {
+    return std::nullopt;
+  }
+  Journal& journal = core_.runtime().journal();
+  Checkpoint before = options.after.value_or(Checkpoint());
+  if (options.since) {
+    ASSIGN_OR_RETURN(const Checkpoint earlier,
+                     FindPastEnd(journal, table_, row.position,
+                                 Timestamp{options.since->micros - 1}, deadline_));
+    before = std::ranges::max(before, earlier, {}, &Checkpoint::position);
+  }
+  std::vector<Record> page;
+  const Position last_tried{Raw(before.position()) + row.records};
+  while (before.position() < row.position) {
+    if (cancelled_ || before.position() >= last_tried) {
+      return std::nullopt;
+    }
+    ASSIGN_OR_RETURN(std::vector<Record> rows,
+                     journal.ReadStream(table_.id(), Next(before.position()),
+                                        static_cast<int>(kHistoryPageRows), deadline_));
+    if (rows.empty()) {
+      return HistoryMovedError();
+    }
+    for (Record& record : rows) {
+      RETURN_IF_ERROR(CheckFollows(record, before.position(), before.digest()));
+      before = Checkpoint::After(record);
+      if (page.size() == options.limit || record.position > row.position ||
+          (options.until && record.at >= *options.until)) {
+        return page;
+      }
+      if (record.key == key_) {
+        page.push_back(std::move(record));
+      }
+    }
+  }
+  return page;
+}
+
+absl::StatusOr<bool> KeyHistory::IsOwnRecord(Checkpoint after) const {
+  ASSIGN_OR_RETURN(const TableRowPtr row, row_);
+  if (row == nullptr || after.position() == Position::kBeforeFirst ||
+      after.position() > row->position) {
+    return false;
+  }
+  ASSIGN_OR_RETURN(
+      const std::vector<Record> found,
+      core_.runtime().journal().ReadKeyHistory(table_.id(), after.position(), 1, deadline_));
+  return !found.empty() && Checkpoint::After(found.front()) == after && found.front().key == key_;
+}
+
+absl::Status KeyHistory::WalkBack(Checkpoint newest, std::size_t wanted,
+                                  absl::FunctionRef<bool(Record& record)> visit) const {
+  Record oldest;
+  bool goes_on = true;
+  const auto take = [&](std::vector<Record> page) {
+    // After the first read, WalkFrom begins with the record that has been visited last.
+    auto record = page.begin() + (page.front().position == oldest.position ? 1 : 0);
+    oldest = page.back();
+    for (; goes_on && record != page.end(); ++record) {
+      goes_on = visit(*record);
+    }
+    return goes_on;
+  };
+  RETURN_IF_ERROR(WalkFrom(newest, wanted, take));
+  if (goes_on && oldest.previous != Position::kBeforeFirst) {
+    RETURN_IF_ERROR(WalkFrom(Checkpoint::After(oldest), SIZE_MAX - 1, take));
+  }
+  const bool is_whole = !goes_on || oldest.previous == Position::kBeforeFirst;
+  if (table_.definition().holds_events && !GUARD("library.whole-page", is_whole)) {
+    return Damage(oldest, "`previous` does not lead to the key's earlier events");
+  }
+  return absl::OkStatus();
 }
 
 absl::Status KeyHistory::VisitAsOf(const AsOf& point, Visit visit) const {

@@ -23,8 +23,10 @@ class KeyHistory {
         deadline_(deadline),
         cancelled_(cancelled) {}
 
-  // Works as Store::History.
+  // Returns the newest `limit` records, oldest first.
   absl::StatusOr<std::vector<Record>> Read(std::size_t limit) const;
+  // Works as Store::History, but returns nothing if `after` is not among the key's records.
+  absl::StatusOr<std::optional<std::vector<Record>>> ReadPage(const HistoryOptions& options) const;
   // Visits the records whose fold is the key's state at `point`, oldest first, until `visit` fails.
   // It has only a few pages in memory, so it reads a long history twice.
   absl::Status VisitAsOf(const AsOf& point, Visit visit) const;
@@ -37,6 +39,15 @@ class KeyHistory {
   absl::Status Walk(std::size_t limit, TakePage take) const;
   // Passes on up to `limit` records from the one that `newest` lies after.
   absl::Status WalkFrom(Checkpoint newest, std::size_t limit, TakePage take) const;
+  // Visits the records from that one back, until `visit` returns false, and checks that no event is
+  // missing. `wanted` says only how many to read at first.
+  absl::Status WalkBack(Checkpoint newest, std::size_t wanted,
+                        absl::FunctionRef<bool(Record& record)> visit) const;
+  // Finds an ascending page of a busy key among the stream's rows. Returns nothing if a walk back
+  // from the key's newest record is cheaper.
+  absl::StatusOr<std::optional<std::vector<Record>>> ScanForward(
+      const TableRow& row, const HistoryOptions& options) const;
+  absl::StatusOr<bool> IsOwnRecord(Checkpoint after) const;
   absl::Status VisitEventsAsOf(const AsOf& point, Visit visit) const;
   absl::Status VisitStateAsOf(const AsOf& point, Visit visit) const;
 

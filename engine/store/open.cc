@@ -14,7 +14,6 @@
 #include "engine/store/padding.h"
 #include "engine/store/unique_index_writes.h"
 #include "engine/tables/disk/locked_folder.h"
-#include "engine/tables/unique_indexes.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -78,16 +77,11 @@ absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& o
   if (adjust_options != nullptr) {
     adjust_options(streams, options);
   }
-  ASSIGN_OR_RETURN(
-      Declarations declared,
-      Declarations::Make(std::move(streams), options, {CheckpointTable(), UniqueIndexTable()}));
+  ASSIGN_OR_RETURN(Declarations declared, DeclareWithOwnTables(std::move(streams), options));
   RETURN_IF_ERROR(CheckStoreOptions(options));
   // The store's threads use OpenSSL, and may still run while the process exits.
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
-  Catalogue catalogue = declared.catalogue();
-  catalogue.push_back(Store::AuditLog().definition().spec);
-  catalogue.push_back({kOwnLineageStream, "halo-lineage"});
-  std::ranges::sort(catalogue, {}, &StreamSpec::id);
+  const Catalogue catalogue = CatalogueWithOwnLogs(declared);
   ASSIGN_OR_RETURN(const std::shared_ptr<Engine> engine, open(catalogue));
   // Without that directory, the process would not know its store, and no purge would reach it.
   if (!options.snapshot_dir.empty()) {
@@ -113,7 +107,8 @@ absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& o
                                 .interval = options.compaction_interval,
                                 .lease_ttl = options.lease_ttl,
                                 .lease = CompactionLease(retentions),
-                                .after_run = std::bind_front(FinishCompaction, std::ref(*core))});
+                                .after_run = std::bind_front(FinishCompaction, std::ref(*core)),
+                                .expects_same_clock = options.clock == nullptr});
   RETURN_IF_ERROR(compaction.RecordRetentions());
   return std::unique_ptr<Store>(new Store(std::move(core)));
 }

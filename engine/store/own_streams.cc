@@ -3,6 +3,7 @@
 #include "engine/backend/row_damage.h"
 #include "engine/base/checksum.h"
 #include "engine/base/guard.h"
+#include "engine/tables/unique_indexes.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -82,6 +83,19 @@ const StateTable<Checkpoint>& CheckpointTable() {
       std::chrono::hours(1),
       {.save = &Checkpoint::ToString, .load = &Checkpoint::Parse, .reuse_across_builds = true});
   return *table;
+}
+
+absl::StatusOr<Declarations> DeclareWithOwnTables(std::vector<Stream> streams,
+                                                  const StoreOptions& options) {
+  return Declarations::Make(std::move(streams), options, {CheckpointTable(), UniqueIndexTable()});
+}
+
+Catalogue CatalogueWithOwnLogs(const Declarations& declared) {
+  Catalogue catalogue = declared.catalogue();
+  catalogue.push_back(Store::AuditLog().definition().spec);
+  catalogue.push_back({kOwnLineageStream, "halo-lineage"});
+  std::ranges::sort(catalogue, {}, &StreamSpec::id);
+  return catalogue;
 }
 
 void AddAuditLog(RuntimeSetup& setup) {

@@ -5,6 +5,7 @@
 
 #include "engine/runtime/runtime.h"
 #include "engine/store.h"
+#include "engine/tables/declarations.h"
 #include "engine/tables/reserved.h"
 
 namespace engine::inline libhalo {
@@ -16,5 +17,10 @@ const StateTable<Checkpoint>& CheckpointTable();
 
 // Makes the audit lane verify the hash chain of Store::AuditLog().
 void AddAuditLog(RuntimeSetup& setup);
+
+// These two add the streams that every store has to those of a program.
+absl::StatusOr<Declarations> DeclareWithOwnTables(std::vector<Stream> streams,
+                                                  const StoreOptions& options);
+Catalogue CatalogueWithOwnLogs(const Declarations& declared);
 
 }  // namespace engine::inline libhalo

@@ -103,6 +103,8 @@ absl::Status ClearFreeSpace(StoreCore& core, Duration timeout) {
   return absl::OkStatus();
 }
 
+}  // namespace
+
 absl::Status Purge(StoreCore& core, const Stream& table, Duration timeout) {
   Runtime& runtime = core.runtime();
   const std::uint64_t history = runtime.history_changes();
@@ -123,8 +125,6 @@ absl::Status Purge(StoreCore& core, const Stream& table, Duration timeout) {
   }
   return ClearFreeSpace(core, timeout);
 }
-
-}  // namespace
 
 std::optional<Record> RecordBeforePadding(const Record& row) {
   const std::size_t last = row.key.rfind('/');

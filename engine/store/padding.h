@@ -12,6 +12,9 @@ namespace engine::inline libhalo {
 // table had no other change between the two. Returns nothing for any other row.
 std::optional<Record> RecordBeforePadding(const Record& row);
 
+// Works as Store::Purge. REQUIRES: the store has this StateTable.
+absl::Status Purge(StoreCore& core, const Stream& table, Duration timeout);
+
 // Pads the tables where compaction has left something that is past its retention, or would leave
 // it, and raises their floors. `now` is the trusted time. Blocks, and fails as the journal does.
 absl::Status FinishCompaction(StoreCore& core, Timestamp now, const Retentions& retentions);

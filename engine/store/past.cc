@@ -9,7 +9,6 @@
 #include "engine/store/padding.h"
 #include "engine/tables/disk/disk_projection.h"
 #include "engine/tables/disk/disk_tables.h"
-#include "engine/tables/table_projection.h"
 #include "engine/tables/user_code.h"
 #include "engine/tables/view_reader.h"
 
@@ -184,9 +183,7 @@ struct PastStore::Replayed {
       if (Raw(table->stream.id()) >= kFirstOwnStream) {
         continue;
       }
-      projections.push_back(table->disk == nullptr
-                                ? std::make_unique<TableProjection>(TableImage(table, 0))
-                                : MakeDiskProjection(table, 0, LockedFolder::Temporary(directory)));
+      projections.push_back(MakeTemporaryProjection(table, directory));
       ASSIGN_OR_RETURN(StreamView stream, ReplayUntil(journal, tails, table->stream,
                                                       projections.back(), point, options));
       view.tx = std::max(view.tx, stream.tx);

@@ -3,6 +3,7 @@
 #include "engine/store/call.h"
 #include "engine/store/fetch.h"
 #include "engine/store/key_history.h"
+#include "engine/store/stream_feed.h"
 #include "engine/tables/user_code.h"
 #include "engine/tables/view_reader.h"
 
@@ -14,9 +15,16 @@ absl::Status CheckRead(std::optional<Duration> timeout) {
   return CheckTimeout(timeout);
 }
 
-absl::Status ReadFetched(StoreCore& core, const ReadFunction& read,
+FetchRequest RequestOf(StoreCore& core, const ReadOptions& options) {
+  return {.lane = core.runtime().main(),
+          .deadline = core.NewDeadline(options.timeout),
+          .freshness = options.freshness,
+          .stop = options.stop};
+}
+
+absl::Status ReadFetched(StoreCore& core, const ReadFunction& read, const std::stop_token& stop,
                          const absl::StatusOr<Fetched>& fetched) {
-  RETURN_IF_ERROR(fetched.status());
+  RETURN_IF_ERROR(stop.stop_requested() ? CancelledByCallerError() : fetched.status());
   return RunRead(ViewReader(core.declared(), *fetched->view, [&core] { return core.Now(); }), read);
 }
 
@@ -29,27 +37,40 @@ absl::Status CheckHasHistory(const StoreCore& core, const Stream& table) {
 
 }  // namespace
 
-absl::Status Store::Read(const ReadFunction& read, Freshness freshness,
-                         std::optional<Duration> timeout) {
-  RETURN_IF_ERROR(CheckRead(timeout));
-  return ReadFetched(
-      *core_, read,
-      FetchAndWait(*core_, {core_->runtime().main(), core_->NewDeadline(timeout), freshness}));
+absl::Status Store::Read(const ReadFunction& read, const ReadOptions& options) {
+  RETURN_IF_ERROR(CheckRead(options.timeout));
+  return ReadFetched(*core_, read, options.stop, FetchAndWait(*core_, RequestOf(*core_, options)));
 }
 
-void Store::ReadAsync(ReadFunction read, Callback<absl::Status> done, Freshness freshness,
-                      std::optional<Duration> timeout, const std::stop_token& stop) {
+void Store::ReadAsync(ReadFunction read, const ReadOptions& options, Callback<absl::Status> done) {
   core_->callbacks().Run<Fetched>(
-      CheckRead(timeout),
-      [&core = *core_, read = std::move(read), stop,
+      CheckRead(options.timeout),
+      [&core = *core_, read = std::move(read), stop = options.stop,
        done = std::move(done)](const absl::StatusOr<Fetched>& fetched) mutable {
-        done(stop.stop_requested() ? CancelledByCallerError() : ReadFetched(core, read, fetched));
+        done(ReadFetched(core, read, stop, fetched));
       },
       [&](Callback<absl::StatusOr<Fetched>> end) {
-        FetchRequest request{core_->runtime().main(), core_->NewDeadline(timeout), freshness};
-        request.stop = stop;
-        Fetch(*core_, std::move(request), std::move(end));
+        Fetch(*core_, RequestOf(*core_, options), std::move(end));
       });
+}
+
+absl::StatusOr<std::vector<Record>> Store::History(const Stream& table, std::string_view key,
+                                                   const HistoryOptions& options) {
+  RETURN_IF_ERROR(CheckRead(options.timeout));
+  RETURN_IF_ERROR(CheckHasHistory(*core_, table));
+  const Deadline deadline = core_->NewDeadline(options.timeout);
+  std::optional<std::vector<Record>> page;
+  const auto read = [&, &core = *core_](const View& view, const auto& has_ended) -> absl::Status {
+    ASSIGN_OR_RETURN(page,
+                     KeyHistory(core, view, table, key, deadline, has_ended).ReadPage(options));
+    return page ? core.AddMetadata(view, *page, deadline) : absl::OkStatus();
+  };
+  RETURN_IF_ERROR(FetchAndRead(*core_, deadline, read));
+  if (!page) {
+    return MarkedAsHistoryChanged("the history of " + table.name() +
+                                  " has changed, or `after` names no record of this key");
+  }
+  return *std::move(page);
 }
 
 absl::StatusOr<std::vector<Record>> Store::History(const Stream& table, std::string_view key,
@@ -61,7 +82,7 @@ absl::StatusOr<std::vector<Record>> Store::History(const Stream& table, std::str
   std::vector<Record> records;
   const auto read = [&, &core = *core_](const View& view, const auto& has_ended) -> absl::Status {
     ASSIGN_OR_RETURN(records, KeyHistory(core, view, table, key, deadline, has_ended).Read(limit));
-    return absl::OkStatus();
+    return core.AddMetadata(view, records, deadline);
   };
   RETURN_IF_ERROR(FetchAndRead(*core_, deadline, read));
   return records;

@@ -25,10 +25,12 @@ Repairer::Repairer(StoreCore& core)
       runtime_(core.runtime()),
       streams_(core.streams()),
       history_at_start_(runtime_.history_changes()),
+      history_of_erasures_(history_at_start_),
       ticker_("store-repair", kRepairInterval, [this] {
         RebuildAfterLocalFaults();
         RemovePurgedSnapshots();
         RestoreUniqueIndexes();
+        RepeatErasures();
       }) {}
 
 // Open records them at first, once it has raised the barrier.
@@ -36,6 +38,14 @@ void Repairer::RestoreUniqueIndexes() {
   if (runtime_.history_changes() != history_at_start_ &&
       CheckHealthy(*runtime_.main().Last()).ok()) {
     RecordUniqueIndexes(core_, /*includes_dropped=*/false).IgnoreError();
+  }
+}
+
+void Repairer::RepeatErasures() {
+  const std::uint64_t history = runtime_.history_changes();
+  if (GUARD_AGAINST("library.erases-again", history != history_of_erasures_) &&
+      CheckHealthy(*runtime_.main().Last()).ok() && core_.erasures().Repeat(core_).ok()) {
+    history_of_erasures_ = history;
   }
 }
 

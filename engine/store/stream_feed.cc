@@ -17,6 +17,12 @@ bool IsHistoryChanged(const absl::Status& status) {
   return status.GetPayload(kHistoryChangedMark).has_value();
 }
 
+absl::Status MarkedAsHistoryChanged(const std::string& message) {
+  absl::Status status = absl::AbortedError(message);
+  status.SetPayload(kHistoryChangedMark, absl::Cord());
+  return status;
+}
+
 absl::StatusOr<const Record*> StreamFeed::Peek(Deadline deadline) {
   if (end_.position <= after_.position()) {
     if (!GUARD("library.checkpoint-at-end", after_ == Checkpoint(end_.position, end_.digest))) {
@@ -109,11 +115,9 @@ absl::Status StreamFeed::ExplainGap(Deadline deadline) const {
 }
 
 absl::Status StreamFeed::HistoryChangedError() const {
-  absl::Status status = absl::AbortedError(
+  return MarkedAsHistoryChanged(
       absl::StrFormat("the history of %s has changed, or the checkpoint %s is of another stream",
                       stream_.name(), after_.ToString()));
-  status.SetPayload(kHistoryChangedMark, absl::Cord());
-  return status;
 }
 
 }  // namespace engine::inline libhalo

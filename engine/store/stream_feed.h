@@ -44,4 +44,7 @@ class StreamFeed {
   bool has_taken_ = false;
 };
 
+// Returns kAborted, for which IsHistoryChanged holds.
+absl::Status MarkedAsHistoryChanged(const std::string& message);
+
 }  // namespace engine::inline libhalo

@@ -78,7 +78,7 @@ struct NextPage {
       }
       core.timers().is_stopped() ? done(StoppedError()) : Read(std::move(done));
     };
-    core.AfterChange(streams, seen, latest, std::move(then), nullptr, stop);
+    core.AfterChange(streams, seen, latest, std::move(then), stop);
   }
 
   StoreCore& core;
@@ -158,6 +158,7 @@ absl::StatusOr<std::vector<Record>> ReadPage(StoreCore& core, const View& view,
     }
     RETURN_IF_ERROR(enqueue(feed));
   }
+  RETURN_IF_ERROR(core.AddMetadata(view, page, deadline));
   return page;
 }
 

@@ -167,7 +167,8 @@ class WriteCall final : public Call {
   absl::StatusOr<WriteResult> result_ ABSL_GUARDED_BY(mutex_);
 };
 
-absl::Status CheckWrite(const TypelessWrite& write, const WriteOptions& options) {
+absl::Status CheckWrite(const StoreCore& core, const TypelessWrite& write,
+                        const WriteOptions& options) {
   RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
   RETURN_IF_ERROR(CheckTimeout(options.timeout));
   if (!GUARD("library.key-with-request", options.retry_key.empty() || !options.request.empty())) {
@@ -177,6 +178,10 @@ absl::Status CheckWrite(const TypelessWrite& write, const WriteOptions& options)
   if (write.has_result && !write.save_result && !options.retry_key.empty()) {
     return absl::InvalidArgumentError(
         "a retry key stores the result, so its type needs an engine::ResultCodec");
+  }
+  if (!options.metadata.all().empty() && !core.declared().Locate(Store::MetadataLog()).ok()) {
+    return absl::InvalidArgumentError(
+        "a write with metadata needs Store::MetadataLog() among the streams of Open");
   }
   return options.fence ? CheckLease(options.fence->lease, options.fence->holder) : absl::OkStatus();
 }
@@ -198,14 +203,16 @@ absl::Status LoadResult(const TypelessWrite& write, std::string_view answer) {
 void StartWrite(StoreCore& core, const TypelessWrite& write, const WriteOptions& options,
                 WriteCallback done) {
   const bool stores_result = write.has_result && !options.retry_key.empty();
-  WriteSteps steps{[&write, stores_result](ViewReader& state, std::optional<std::string>& result) {
-    return state.Decide([&] {
+  WriteSteps steps{[&write, stores_result, metadata = options.metadata](
+                       ViewReader& state, std::optional<std::string>& result) {
+    const auto decide = [&] {
       Decision decision = write.decide(state);
       if (decision.ok() && stores_result) {
         result = write.save_result();
       }
       return decision;
-    });
+    };
+    return state.Decide(decide, /*spare_bytes=*/0, metadata);
   }};
   steps.pin = Pin::kNone;
   if (stores_result) {
@@ -227,7 +234,7 @@ absl::StatusOr<WriteResult> CommitWrite(StoreCore& core,
 }
 
 absl::StatusOr<WriteResult> Store::Commit(const TypelessWrite& write, const WriteOptions& options) {
-  RETURN_IF_ERROR(CheckWrite(write, options));
+  RETURN_IF_ERROR(CheckWrite(*core_, write, options));
   return Await<WriteResult>(
       [&](WriteCallback done) { StartWrite(*core_, write, options, std::move(done)); });
 }
@@ -236,7 +243,7 @@ absl::StatusOr<WriteResult> Store::Commit(const TypelessWrite& write, const Writ
 void Store::CommitAsync(TypelessWrite write, const WriteOptions& options, WriteCallback done) {
   auto owned = std::make_unique<const TypelessWrite>(std::move(write));
   const TypelessWrite& kept = *owned;
-  const absl::Status refusal = CheckWrite(kept, options);
+  const absl::Status refusal = CheckWrite(*core_, kept, options);
   core_->callbacks().Run<WriteResult>(
       refusal,
       [owned = std::move(owned), done = std::move(done)](

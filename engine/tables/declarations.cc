@@ -39,6 +39,9 @@ const char* FaultOfSource(const Stream::Definition& model, const std::vector<Str
 const char* FaultOf(const Stream::Definition& stream, const std::vector<Stream>& declared,
                     const StoreOptions& options) {
   const StreamSpec& spec = stream.spec;
+  if (&stream == &Store::MetadataLog().definition()) {
+    return nullptr;
+  }
   if (spec.id == StreamId::kInvalid || Raw(spec.id) >= kFirstOwnStream) {
     return "its number must be 1 to 999999";
   }

@@ -188,6 +188,10 @@ absl::Status TableProjection::FoldDerived(std::size_t slot, const Record& event)
     ASSIGN_OR_RETURN(const TableRowPtr before, RowBefore(slot, own, key));
     ASSIGN_OR_RETURN(TableRowPtr row,
                      EvolveDerivedRow(derived, key, before.get(), event, IsUnshared(before.get())));
+    if (row == nullptr) {
+      tables_[slot].Erase(key);
+      continue;
+    }
     if (observer_) {
       observer_(derived, *row, event, own == nullptr);
     }
@@ -198,7 +202,8 @@ absl::Status TableProjection::FoldDerived(std::size_t slot, const Record& event)
 
 absl::StatusOr<TableRowPtr> TableProjection::RowBefore(std::size_t slot, const TableRow* own,
                                                        std::string_view key) {
-  if (own != nullptr || image_.layer.below == nullptr || seen_.NoteIsNew({false, slot}, key)) {
+  if (own != nullptr || image_.layer.below == nullptr || seen_.NoteIsNew({false, slot}, key) ||
+      GUARD_AGAINST("disk.stays-removed", tables_[slot].FindHidden(key) != nullptr)) {
     return Borrow(own);
   }
   ASSIGN_OR_RETURN(TableRowPtr lower, image_.layer.below->Find(slot, key));

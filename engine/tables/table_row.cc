@@ -13,6 +13,8 @@
 namespace engine::inline libhalo {
 namespace {
 
+constexpr char kRemoveRowMark[] = "halo/remove-row";
+
 // The error keeps its payloads, because IsOutOfMemory reads one.
 absl::Status Named(const Stream& model, const absl::Status& status) {
   if (status.ok()) {
@@ -46,8 +48,8 @@ absl::Status FoldInto(TableRow& row, const Stream::Definition& definition, const
   const void* state = before == nullptr ? nullptr : before->state.get();
   return RunUserCode(AllowedCalls::kNone, [&]() -> absl::Status {
     ASSIGN_OR_RETURN(row.state, may_consume && state != nullptr && definition.consume
-                                    ? definition.consume(const_cast<void*>(state), record)
-                                    : definition.evolve(state, record));
+                                    ? definition.consume(const_cast<void*>(state), row.key, record)
+                                    : definition.evolve(state, row.key, record));
     return absl::OkStatus();
   });
 }
@@ -68,6 +70,12 @@ std::string CountsOfBytes(std::string_view bytes) {
 }
 
 }  // namespace
+
+absl::Status RemoveRow() {
+  absl::Status removal = absl::InvalidArgumentError("only a derived table can remove a row");
+  removal.SetPayload(kRemoveRowMark, absl::Cord());
+  return removal;
+}
 
 absl::Status RefusalOf(const Stream& stream, const Record& record, const absl::Status& why) {
   return absl::DataLossError(
@@ -158,7 +166,11 @@ absl::StatusOr<TableRowPtr> EvolveDerivedRow(const Stream& derived, const std::s
                                              bool may_consume) {
   auto row = std::make_shared<TableRow>();
   row->key = key;
-  RETURN_IF_ERROR(Named(derived, FoldInto(*row, derived.definition(), before, event, may_consume)));
+  const absl::Status folded = FoldInto(*row, derived.definition(), before, event, may_consume);
+  if (folded.GetPayload(kRemoveRowMark)) {
+    return TableRowPtr();
+  }
+  RETURN_IF_ERROR(Named(derived, folded));
   return row;
 }
 

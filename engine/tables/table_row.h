@@ -103,6 +103,7 @@ absl::StatusOr<Stream::Definition::State> LoadState(const Stream& table, std::st
 absl::StatusOr<std::uint64_t> HashState(const Stream& table, const TableRow& row);
 
 absl::StatusOr<std::vector<std::string>> DerivedKeysOf(const Stream& derived, const Record& event);
+// Returns null if the function has removed the row.
 absl::StatusOr<TableRowPtr> EvolveDerivedRow(const Stream& derived, const std::string& key,
                                              const TableRow* before, const Record& event,
                                              bool may_consume = false);

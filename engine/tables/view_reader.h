@@ -24,6 +24,8 @@ class ViewReader final : public Reader {
   std::uint64_t Version(const Stream& table, std::string_view key) const override;
   Checkpoint End(const Stream& stream) const override;
   Timestamp now() const override;
+  void VisitRange(const Stream& of, IndexKey index_key, const Range& range,
+                  RowVisitor visit) const override;
 
   const View& view() const { return view_; }
   // An accessor cannot fail, so it notes its error here and returns nothing.
@@ -32,7 +34,8 @@ class ViewReader final : public Reader {
   // Runs the embedder's function and adds all its changes or none. Later reads see them,
   // and they get a `tx` of their own. They must leave `spare_bytes` of the transaction free.
   // REQUIRES: this is a write.
-  absl::Status Decide(absl::FunctionRef<Decision()> decide, std::size_t spare_bytes = 0);
+  absl::Status Decide(absl::FunctionRef<Decision()> decide, std::size_t spare_bytes = 0,
+                      const Metadata& metadata = {});
   // Adds a tombstone of an unused key that begins with `key`. REQUIRES: this is a write.
   void AddPadding(const Stream& table, std::string key);
   std::size_t bytes() const { return bytes_; }
@@ -49,8 +52,6 @@ class ViewReader final : public Reader {
   const void* FindState(const Stream& table, std::string_view key) const override;
   void VisitStates(const Stream& table, std::string_view prefix,
                    const StateVisitor& visit) const override;
-  void VisitRange(const Stream& of, IndexKey index_key, const Range& range,
-                  RowVisitor visit) const override;
   std::size_t CountRange(const Stream& of, IndexKey index_key,
                          std::string_view prefix) const override;
 
@@ -73,6 +74,7 @@ class ViewReader final : public Reader {
   // Fails if the index has refused a row's state, because that row could belong anywhere.
   absl::Status CheckComplete(const Place& place, const Layer& layer) const;
 
+  absl::Status AddAll(Changes changes, const Metadata& metadata, Trial& trial);
   absl::Status Add(Change change, Trial& trial);
   void NoteFunctionsOf(const TableSpec& table) const;
   absl::Status TryRecord(const Place& table, const TableRow* before, const Record& record,
@@ -99,6 +101,9 @@ class ViewReader final : public Reader {
   std::map<StreamId, std::uint64_t> counts_;  // Of `records_`.
   std::size_t bytes_ = 0;
 };
+
+// Fails with kInvalidArgument if the change does not fit its stream or the limits.
+absl::Status CheckChange(const Change& change);
 
 // Fails unless this process knows what every row of the table is in its indexes.
 absl::Status CheckIndexesKnown(const TableImage& image);

@@ -6,6 +6,7 @@
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
+#include "engine/tables/metadata_log.h"
 #include "engine/tables/unique_indexes.h"
 #include "engine/tables/user_code.h"
 #include "engine/tables/view_reader.h"
@@ -14,6 +15,12 @@ namespace engine::inline libhalo {
 namespace {
 
 constexpr char kKeyTakenMark[] = "halo/key-taken";
+
+absl::Status RefusalOfTrial(const Stream& stream, const absl::Status& why) {
+  return {why.code(), stream.name() + " refuses the record: " + MessageOf(why)};
+}
+
+}  // namespace
 
 absl::Status CheckChange(const Change& change) {
   const Stream::Definition& stream = change.stream.definition();
@@ -32,12 +39,6 @@ absl::Status CheckChange(const Change& change) {
   }
   return absl::OkStatus();
 }
-
-absl::Status RefusalOfTrial(const Stream& stream, const absl::Status& why) {
-  return {why.code(), stream.name() + " refuses the record: " + MessageOf(why)};
-}
-
-}  // namespace
 
 bool IsKeyTaken(const Stream& index, const absl::Status& status) {
   return status.GetPayload(kKeyTakenMark) == absl::Cord(index.name());
@@ -59,7 +60,8 @@ struct ViewReader::Trial {
   std::map<const Place*, std::vector<std::string>> claims = {};
 };
 
-absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide, std::size_t spare_bytes) {
+absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide, std::size_t spare_bytes,
+                                const Metadata& metadata) {
   Changes changes;
   const absl::Status decided = RunUserCode(AllowedCalls::kNone, [&]() -> absl::Status {
     ASSIGN_OR_RETURN(changes, decide());
@@ -70,10 +72,7 @@ absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide, std::size_
   const std::size_t records_before = records_.size();
   const std::size_t bytes_before = bytes_;
   Trial trial{kMaxTransactionBytes - spare_bytes};
-  absl::Status status;
-  for (auto change = changes.begin(); change != changes.end() && status.ok(); ++change) {
-    status = Add(std::move(*change), trial);
-  }
+  absl::Status status = AddAll(std::move(changes), metadata, trial);
   status = status.ok() ? TryIndexes(trial) : status;
   status = status.ok() ? TrySaving(trial) : status;
   // Two rows may exchange their keys in one write.
@@ -107,6 +106,21 @@ void ViewReader::AddPadding(const Stream& table, std::string key) {
   ++counts_[table.id()];
   records_.push_back(
       {table.id(), std::move(key), Position::kBeforeFirst, kStateRecord | kTombstone, ""});
+}
+
+absl::Status ViewReader::AddAll(Changes changes, const Metadata& metadata, Trial& trial) {
+  const std::size_t first = records_.size();
+  for (Change& change : changes) {
+    RETURN_IF_ERROR(Add(std::move(change), trial));
+  }
+  if (metadata.all().empty() || records_.size() == first) {
+    return absl::OkStatus();
+  }
+  for (RecordDraft& record : std::span(records_).subspan(first)) {
+    record.flags |= kHasMetadata;
+  }
+  ASSIGN_OR_RETURN(Change stored, ChangeOfMetadata(metadata));
+  return Add(std::move(stored), trial);
 }
 
 absl::Status ViewReader::Add(Change change, Trial& trial) {
@@ -228,11 +242,12 @@ absl::Status ViewReader::TryIndexes(Trial& trial) {
 // A state that its codec changes would stop the table at its next flush, in every process.
 absl::Status ViewReader::TrySaving(const Trial& trial) const {
   for (const auto& [fact, replaced] : trial.replaced) {
-    if (GUARD("disk.trial-saves", replaced.place->table->disk == nullptr)) {
+    const TableRow* row = changed_.at(fact).row.get();
+    if (row == nullptr || GUARD("disk.trial-saves", replaced.place->table->disk == nullptr)) {
       continue;
     }
     const Stream& table = replaced.place->declared;
-    if (const auto saved = SaveState(table, *changed_.at(fact).row); !saved.ok()) {
+    if (const auto saved = SaveState(table, *row); !saved.ok()) {
       return IsOutOfMemory(saved.status())
                  ? saved.status()
                  : absl::InvalidArgumentError(absl::StrFormat("a new state of %s: %s", table.name(),

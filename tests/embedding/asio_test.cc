@@ -66,6 +66,40 @@ TEST_F(AsioTest, CoroutineGetsEachResultOnItsOwnLoop) {
   EXPECT_OK(Run(body()));
 }
 
+TEST_F(AsioTest, TheCallsThatNeedAThreadCompleteOnTheLoopToo) {
+  const PersonKeys keys(3, "keys");
+  const std::unique_ptr<Store> own = Store::Open(":memory:", {counts, keys}).value();
+  const auto body = [&]() -> awaitable<absl::Status> {
+    const auto add = [&](const Reader& state) -> Decision {
+      Changes changes(2, counts.Append("a", ""));
+      HALO_RETURN_IF_ERROR(keys.Seal(state, "ann", "", changes).status());
+      return changes;
+    };
+    HALO_CO_ASSIGN_OR_RETURN(const WriteResult written, co_await asio::Write(*own, add));
+    const std::string key = "a";
+    const HistoryOptions newest = {.limit = 1, .descending = true};
+    HALO_CO_ASSIGN_OR_RETURN(const auto page, co_await asio::History(*own, counts, key, newest));
+    EXPECT_EQ(page.at(0).position, Position{2});
+    const AsOf then = written.tx;
+    HALO_CO_ASSIGN_OR_RETURN(const int count, co_await asio::ReadAsOf(*own, counts, key, then));
+    EXPECT_EQ(count, 2);
+    const std::string ann = "ann";
+    HALO_CO_RETURN_IF_ERROR(co_await asio::Erase(*own, keys, ann));
+    const auto has_key = [&](const Reader& state) { return state.Find(keys, ann) != nullptr; };
+    const ReadOptions cached = {.freshness = Freshness::kCached};
+    HALO_CO_ASSIGN_OR_RETURN(const bool is_left, co_await asio::Query(*own, has_key, cached));
+    EXPECT_FALSE(is_left);
+    const auto nothing = [](const Reader&) {};
+    HALO_CO_RETURN_IF_ERROR(co_await asio::Read(*own, nothing, cached));
+    const absl::Status of_events = co_await asio::Purge(*own, counts);
+    EXPECT_THAT(of_events, StatusIs(StatusCode::kInvalidArgument));
+    own->Stop();
+    EXPECT_TRUE(loop.get_executor().running_in_this_thread());
+    co_return co_await asio::Purge(*own, keys);
+  };
+  EXPECT_THAT(Run(body()), StatusIs(StatusCode::kCancelled));
+}
+
 TEST_F(AsioTest, ReadPassesOnTheErrorsOfItsFunctionAndOfTheStore) {
   const auto refuse = [](const Reader&) { return absl::NotFoundError("gone"); };
   const auto fail = [](const Reader&) -> absl::StatusOr<int> { throw std::runtime_error("oh"); };

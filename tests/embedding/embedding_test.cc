@@ -56,8 +56,8 @@ TEST_F(EmbeddingTest, FragmentsOfThePagesCompile) {
         ' "$page" "${pages[@]}" >fragments
     page=$SOURCE/docs/library/flatbuffers.md block fbs >payments.fbs
     flatc --cpp --gen-object-api payments.fbs
-    printf '#include "%s"\n' csignal latch thread utility engine/{asio,flat,past}.h \
-      payments_generated.h >fragments.cc
+    printf '#include "%s"\n' csignal latch thread utility \
+      engine/{asio,flat,importer,matchers,past}.h payments_generated.h >fragments.cc
     block cpp | sed '/Store::Open/r fragments' | cat - global >>fragments.cc
     grep -q '^#line.*library/' fragments.cc
     g++ -std=c++20 -fsyntax-only fragments.cc $(pkg-config --cflags halo-engine)

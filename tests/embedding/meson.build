@@ -35,6 +35,14 @@ orders_test = executable('orders_test', files('asio_test.cc', 'beast_test.cc', '
 test('orders', orders_test, protocol: 'gtest', suite: ['e2e', 'library'], is_parallel: false,
   timeout: 300, depends: orders_example)
 
+shop_test = executable('shop_test', files('../../engine/examples/orders/shop_test.cc'),
+  orders_records,
+  cpp_args: ['-isystem' + meson.current_build_dir(),
+             '-isystem' + meson.project_source_root() / 'engine/examples/orders'],
+  override_options: unoptimised,
+  dependencies: [engine_support_dep, flatbuffers_dep, store_dep, third_party_dep])
+test('shop', shop_test, protocol: 'gtest', suite: ['e2e', 'library'])
+
 # A library that was built with a sanitizer does not link with the documented command.
 if get_option('b_sanitize') != 'none'
   subdir_done()

@@ -68,7 +68,7 @@ std::string_view RoomOf(std::string_view path) {
   static const std::set<std::string_view> kShared = {
       "engine/audit.h",     "engine/freshness.h",        "engine/health.h",
       "engine/record.h",    "engine/postgres/migrate.h", "engine/term.h",
-      "engine/file/file.h", "engine/postgres/options.h"};
+      "engine/file/file.h", "engine/postgres/options.h", "engine/metadata.h"};
   if (kShared.contains(path)) {
     return "shared";
   }
@@ -103,7 +103,8 @@ bool MayInclude(const SourceFile& file, std::string_view header) {
   }
   // The tools decode the streams that the library adds to a program's store.
   return file.IsUnder("api/cli/store") &&
-         (to == "library" || header == "engine/store/own_streams.h");
+         (to == "library" || header == "engine/store/own_streams.h" ||
+          header == "engine/tables/metadata_log.h");
 }
 
 // Returns why `file` may not have `include`, or nothing.

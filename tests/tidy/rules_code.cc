@@ -207,7 +207,8 @@ Violations CheckSqlStaysInBackends(const SourceTree& tree) {
       if (IsSql(literal.text) && !file.IsUnder("engine/sqlite") &&
           file.path != "api/policy/evidence/queries.cc" && file.path != "api/mirror/tables.cc" &&
           file.path != "api/shadow/postgres_store.cc" &&
-          !(file.IsUnder("api/import") && file.path.ends_with("_tables.cc"))) {
+          !((file.IsUnder("api/import") || file.IsUnder("api/cli/store")) &&
+            file.path.ends_with("_tables.cc"))) {
         violations.push_back(
             absl::StrFormat("%s:%d: SQL belongs to a backend", file.path, literal.line));
       }

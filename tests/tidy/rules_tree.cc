@@ -131,7 +131,7 @@ bool HasMain(const SourceFile& file) {
 bool NeedsTest(const SourceFile& file) {
   const bool ours = file.IsUnder("engine") || file.IsUnder("schemas") ||
                     file.IsUnder("projections") || file.IsUnder("api");
-  return ours && file.path.ends_with(".cc") && !HasMain(file) &&
+  return ours && file.path.ends_with(".cc") && !HasMain(file) && !file.path.ends_with("_test.cc") &&
          !file.FileName().starts_with("third_party");
 }
 

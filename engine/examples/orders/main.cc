@@ -68,7 +68,6 @@ absl::Status Send(engine::Store& store, const engine::Record& event) {
 
 absl::Status Serve(const std::string& where, const std::string& address) {
   asio::thread_pool loop(1);  // It comes first, because the store must end before it.
-  asio::thread_pool pool(1);
   HALO_ASSIGN_OR_RETURN(auto acceptor, engine::beast::Listen(loop.get_executor(), address));
   const engine::StoreOptions options = {.timeout = std::chrono::seconds(10)};
   HALO_ASSIGN_OR_RETURN(const auto store, engine::Store::Open(where, kStreams, options));
@@ -81,7 +80,7 @@ absl::Status Serve(const std::string& where, const std::string& address) {
   HALO_ASSIGN_OR_RETURN(const auto outbox, store->RunOutbox("send", {kOrders, kStock}, send));
 
   const auto answer = [&](const auto& request) -> asio::awaitable<engine::beast::Response> {
-    const Call call = {.store = *store, .pool = pool};
+    const Call call = {.store = *store};
     const absl::StatusOr<json::object> reply = co_await Route(request, call);
     const json::object error = {{"error", std::string(reply.status().message())}};
     co_return engine::beast::Respond(engine::HttpStatusOf(reply.status()), "application/json",
@@ -91,7 +90,6 @@ absl::Status Serve(const std::string& where, const std::string& address) {
 
   signals.async_wait(asio::use_future).wait();
   store->Stop();  // It ends the calls that wait, also while the database is away.
-  pool.join();
   asio::steady_timer last_answers(loop, std::chrono::milliseconds(100));
   last_answers.async_wait([&loop](auto) { loop.stop(); });
   loop.join();

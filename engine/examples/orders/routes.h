@@ -2,7 +2,6 @@
 
 #pragma once
 
-#include <boost/asio/thread_pool.hpp>
 #include <boost/json.hpp>
 #include <engine/asio.h>
 #include <engine/base/random.h>
@@ -15,9 +14,8 @@ namespace json = boost::json;
 
 struct Call {
   engine::Store& store;
-  boost::asio::thread_pool& pool;  // For the calls that block.
-  std::string id = {};             // It stands for the `*` of the route.
-  std::string after = {};          // The query's `after`.
+  std::string id = {};     // It stands for the `*` of the route.
+  std::string after = {};  // The query's `after`.
   json::object body = {};
   engine::WriteOptions once = {};  // It has the header Idempotency-Key.
 };
@@ -70,8 +68,7 @@ inline Reply PostCustomer(const Call& call) {
 inline Reply DeleteCustomer(const Call& call) {
   const auto forget = [&](const engine::Reader& state) { return Forget(state, call.id); };
   HALO_CO_RETURN_IF_ERROR((co_await engine::asio::Write(call.store, forget)).status());
-  const auto purge = [&] { return call.store.Purge(kCustomers); };
-  HALO_CO_RETURN_IF_ERROR(co_await engine::asio::RunBlocking(call.pool, purge));
+  HALO_CO_RETURN_IF_ERROR(co_await engine::asio::Purge(call.store, kCustomers));
   co_return json::object{{"erased", call.id}};
 }
 

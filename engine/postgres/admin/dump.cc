@@ -87,9 +87,11 @@ absl::Status DumpSideTable(LongTransaction& transaction, const Statements& state
 
 absl::StatusOr<DumpRemarks> ReadRemarks(LongTransaction& transaction, const Statements& statements,
                                         const char* skipped_table) {
-  const std::string sql =
-      absl::StrFormat("select count(*), (select count(*) from %s) from (%s) r", skipped_table,
-                      RecentReplicasSql(statements.quoted_schema, 3));
+  const std::string sql = absl::StrFormat(
+      "select count(*), %s from (%s) r",
+      skipped_table == nullptr ? "0::bigint"
+                               : absl::StrFormat("(select count(*) from %s)", skipped_table),
+      RecentReplicasSql(statements.quoted_schema, 3));
   ASSIGN_OR_RETURN(const Result counts, transaction.Run({"", sql}));
   return DumpRemarks{counts.Int64(0, 0), counts.Int64(0, 1)};
 }

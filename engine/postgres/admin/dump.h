@@ -10,7 +10,7 @@ namespace engine::postgres::inline libhalo {
 // What a dump does not hold.
 struct DumpRemarks {
   std::int64_t live_replicas = 0;
-  std::int64_t skipped_rows = 0;  // The rows of `skipped_table`, if that exists.
+  std::int64_t skipped_rows = 0;  // The rows of `skipped_table`, unless that is null.
 };
 
 // Gives `sink` the journal and the side tables. Fails with kFailedPrecondition if the schema is

@@ -48,21 +48,35 @@ struct ForeignTransaction final : SqlTransaction {
   LongTransaction transaction;
 };
 
-}  // namespace
-
-absl::StatusOr<std::unique_ptr<SqlTransaction>> BeginForeign(const Options& options, bool writes) {
+absl::StatusOr<std::unique_ptr<SqlTransaction>> BeginForeignWith(const Options& options,
+                                                                 bool writes,
+                                                                 const std::string& begin) {
   ASSIGN_OR_RETURN(auto connection, ConnectToFirst(options));
   if (writes) {
     WarnOfLoggedParameters(*connection, Deadline::After(options.request_timeout));
   }
   auto foreign = std::make_unique<ForeignTransaction>(std::move(connection));
-  const std::string begin = "begin isolation level repeatable read";
   RETURN_IF_ERROR(foreign->transaction.Begin({"", writes ? begin : begin + " read only"}));
   RETURN_IF_ERROR(SetSearchPath(foreign->transaction));
   for (const char* setting : {"set local time zone 'UTC'", "set local jit = off"}) {
     RETURN_IF_ERROR(foreign->Run(setting, {}).status());
   }
   RETURN_IF_ERROR(foreign->Run("set local row_security = off", {}).status());
+  return foreign;
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<SqlTransaction>> BeginForeign(const Options& options, bool writes) {
+  return BeginForeignWith(options, writes, "begin isolation level repeatable read");
+}
+
+absl::StatusOr<std::unique_ptr<SqlTransaction>> BeginForeignInTurn(const Options& options,
+                                                                   const std::string& name) {
+  ASSIGN_OR_RETURN(auto foreign, BeginForeignWith(options, /*writes=*/true,
+                                                  "begin isolation level read committed"));
+  RETURN_IF_ERROR(
+      foreign->Run("select pg_advisory_xact_lock(hashtextextended($1, 0))::text", {name}).status());
   return foreign;
 }
 

@@ -11,4 +11,9 @@ namespace engine::postgres::inline libhalo {
 // row. Unless it `writes`, it is read-only and works on a standby.
 absl::StatusOr<std::unique_ptr<SqlTransaction>> BeginForeign(const Options& options, bool writes);
 
+// Waits until no other transaction with this name is under way. It then works as one that writes,
+// but each statement sees what has committed before it.
+absl::StatusOr<std::unique_ptr<SqlTransaction>> BeginForeignInTurn(const Options& options,
+                                                                   const std::string& name);
+
 }  // namespace engine::postgres::inline libhalo

@@ -18,6 +18,8 @@ constexpr std::size_t kLargestFilterBytes = std::size_t{64} << 20;
 // These estimate what a row takes in a layer, apart from its key and its state.
 constexpr std::size_t kBytesOfRow = 400;
 constexpr std::size_t kBytesOfIndexEntry = 200;
+// Any record may remove a derived row, which stays in the layer as a hidden one.
+constexpr std::size_t kBytesOfRemoval = 40;
 
 std::size_t ShareOfMemory(const TableSpec& table) {
   return table.disk->memory / table.disk->streams.size();
@@ -74,6 +76,7 @@ class DiskProjection final : public Projection {
     }
     place_ = {{record.stream, record.position, record.digest}, record.tx, record.at};
     ++layer_records_;
+    layer_bytes_ += table_->derived.empty() ? 0 : kBytesOfRemoval;
     return absl::OkStatus();
   }
 
@@ -167,6 +170,14 @@ class DiskProjection final : public Projection {
 std::unique_ptr<Projection> MakeDiskProjection(const TableSpecPtr& table, std::uint64_t build,
                                                LockedFolder folder) {
   return std::make_unique<DiskProjection>(table, build, std::move(folder));
+}
+
+std::unique_ptr<Projection> MakeTemporaryProjection(const TableSpecPtr& table,
+                                                    const std::string& directory) {
+  if (table->disk == nullptr) {
+    return std::make_unique<TableProjection>(TableImage(table, 0));
+  }
+  return MakeDiskProjection(table, 0, LockedFolder::Temporary(directory));
 }
 
 }  // namespace engine::inline libhalo

@@ -13,4 +13,9 @@ namespace engine::inline libhalo {
 std::unique_ptr<Projection> MakeDiskProjection(const TableSpecPtr& table, std::uint64_t build,
                                                LockedFolder folder);
 
+// Returns a projection in memory, or for a stream on disk one with a temporary folder in
+// `directory`.
+std::unique_ptr<Projection> MakeTemporaryProjection(const TableSpecPtr& table,
+                                                    const std::string& directory);
+
 }  // namespace engine::inline libhalo

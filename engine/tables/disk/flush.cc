@@ -39,11 +39,18 @@ class PartBatch {
   std::vector<std::size_t> counted_;  // These are indexes of `changes_`.
 };
 
-// Events remove no row, so each hidden one has a successor.
+// A hidden row without a successor has been removed.
 absl::Status AddRowsToBatch(const Stream& table, const LayerPart<TableTree>& rows,
                             const PartKeys& keys, PartBatch& batch) {
   auto hidden = rows.hidden.begin();
+  const auto remove_before = [&](const TableRow* next) {
+    for (; hidden != rows.hidden.end() && (next == nullptr || (*hidden)->key < next->key);
+         ++hidden) {
+      batch.Add({DiskChange::Kind::kRemove, keys.KeyOf("", (*hidden)->key)}, true);
+    }
+  };
   for (const TableRowPtr& row : rows.own) {
+    remove_before(row.get());
     absl::StatusOr<std::string> value = EncodeDiskRow(table, *row);
     if (!value.ok()) {
       return IsOutOfMemory(value.status()) ? value.status()
@@ -53,6 +60,7 @@ absl::Status AddRowsToBatch(const Stream& table, const LayerPart<TableTree>& row
     std::advance(hidden, is_new ? 0 : 1);
     batch.Add({DiskChange::Kind::kPut, keys.KeyOf("", row->key), *std::move(value)}, is_new);
   }
+  remove_before(nullptr);
   return absl::OkStatus();
 }
 

@@ -1,36 +1,13 @@
 // Jobs whose receivers refuse events.
 
-#include <numeric>
-
-#include "engine/store/job_pace.h"
-#include "tests/engine/store/fixture.h"
+#include "engine/store/jobs/job_pace.h"
+#include "tests/engine/store/job_fixture.h"
 
 namespace engine::inline libhalo {
 namespace {
 
-class FailingJobTest : public LibraryTest {
+class FailingJobTest : public NumbersJobTest {
  protected:
-  static constexpr JobOptions kImpatient = {.longest_pause = std::chrono::milliseconds(1)};
-
-  // Returns the numbers from 1 on, which it has appended.
-  std::vector<int> AppendNumbers(int count) const {
-    std::vector<int> numbers(count);
-    std::iota(numbers.begin(), numbers.end(), 1);
-    Changes changes;
-    for (const int number : numbers) {
-      changes.push_back(kNotes.Append(std::to_string(number)));
-    }
-    EXPECT_OK(Commit(*store, changes));
-    return numbers;
-  }
-
-  bool AwaitHandled(std::uint64_t events, const Stream& stream = kNotes) const {
-    const auto has_them = [&] {
-      return Raw(store->JobCheckpoint("hook", stream).value().position()) >= events;
-    };
-    return support::WaitFor(has_them, support::Soon());
-  }
-
   // It takes 100 events, refuses one, and then takes 100 again.
   absl::Status Receive(const Record& event) {
     if (++calls % 101 == 0) {
@@ -144,7 +121,53 @@ TEST_F(FailingJobTest, SkipEventSkipsOnlyTheNamedEventAndEndsThePause) {
   EXPECT_THAT(received, ElementsAre(10, 1, 3));
 }
 
-TEST_F(FailingJobTest, RefusesAPauseOfZero) {
+TEST_F(FailingJobTest, AJobParksAnEventAfterItsLastFailureAndGoesOn) {
+  const EventLog dead(4, "dead");
+  const auto parking = Store::Open(url, {kNotes, kLimits, dead}, options).value();
+  AppendNumbers(3);
+  JobOptions parks = kImpatient;
+  parks.park_after = 3;
+  parks.parked = dead;
+  std::atomic<int> tries = 0;
+  const auto send = [&](const Record& event, Term&) {
+    // Two of its failures name a pause, and do not count.
+    const absl::Status refusal = absl::InternalError("two\nlines");
+    return NumberIn(event) != 2 ? Receive(event) : ++tries <= 2 ? RetryAfter({}, refusal) : refusal;
+  };
+  const auto react = [](const Reader&, const Record& event) -> Decision {
+    return Changes{
+        kLimits.Put(std::string(event.payload.view()), NumberIn(event) == 2 ? "two" : "1")};
+  };
+  auto outbox = parking->RunOutbox("hook", kNotes, send, parks).value();
+  ASSERT_TRUE(AwaitHandled(3));
+  outbox.reset();
+  EXPECT_EQ(tries, 5);
+  EXPECT_THAT(received, ElementsAre(1, 3));
+  const auto job = parking->SubscribeAsLeader("hook2", kNotes, react, parks).value();
+  ASSERT_TRUE(
+      support::WaitFor([&] { return parking->Read(kLimits, "3").value() == 1; }, support::Soon()));
+
+  const std::vector<Record> records = parking->Subscribe(dead).Next().value();
+  ASSERT_EQ(records.size(), 2U);
+  ASSERT_OK_AND_ASSIGN(const ParkedEvent parked, ParkedEvent::Parse(records[0].payload.view()));
+  EXPECT_THAT((std::vector{parked.job, parked.stream, parked.error}),
+              ElementsAre("hook", "notes", "two\nlines"));
+  EXPECT_THAT(NumbersIn(parking->Subscribe(kNotes, parked.before).Next()), ElementsAre(2, 3));
+  EXPECT_EQ(ParkedEvent::Parse(records[1].payload.view())->job, "hook2");
+  EXPECT_THAT(ParkedEvent::Parse("hook\nnotes"), StatusIs(StatusCode::kInvalidArgument));
+}
+
+TEST_F(FailingJobTest, RefusesOptionsThatDoNotFit) {
+  for (const JobOptions& faulty :
+       std::vector<JobOptions>{{.park_after = 1},
+                               {.parked = kNotes},
+                               {.park_after = 1, .parked = kNotes},
+                               {.park_after = 1, .parked = EventLog(9, "undeclared")},
+                               {.former_name = "hook"},
+                               {.former_name = "Hook"}}) {
+    EXPECT_THAT(store->SubscribeAsLeader("hook", kNotes, {}, faulty).status(),
+                StatusIs(StatusCode::kInvalidArgument));
+  }
   EXPECT_THAT(store->SubscribeAsLeader("hook", kNotes, {}, {.longest_pause = {}}).status(),
               StatusIs(StatusCode::kInvalidArgument, HasSubstr("longest_pause")));
 }

@@ -1,7 +1,7 @@
 #include <unistd.h>
 
 #include "engine/runtime/metrics.h"
-#include "engine/store/job_list.h"
+#include "engine/store/jobs/job_list.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/exposition.h"
 

@@ -1,5 +1,5 @@
 #include "engine/base/await.h"
-#include "engine/store/leased_job.h"
+#include "engine/store/jobs/leased_job.h"
 #include "tests/engine/store/fixture.h"
 
 namespace engine::inline libhalo {

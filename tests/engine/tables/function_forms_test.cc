@@ -37,7 +37,8 @@ class FunctionFormTest : public testing::Test {
     Record record;
     record.key = "key";
     record.payload = Payload(payload);
-    return *static_cast<const State*>(table.definition().evolve(nullptr, record).value().get());
+    return *static_cast<const State*>(
+        table.definition().evolve(nullptr, record.key, record).value().get());
   }
   static bool Pins(const Table<int>& table, const std::string& payload = "7") {
     EXPECT_EQ(First(table, payload), 7);

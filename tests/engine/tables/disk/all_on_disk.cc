@@ -21,8 +21,9 @@ class KeptStates {
       return;
     }
     defined.consume = nullptr;
-    defined.evolve = [this, evolve = defined.evolve](const void* before, const Record& record) {
-      absl::StatusOr<Stream::Definition::State> state = evolve(before, record);
+    defined.evolve = [this, evolve = defined.evolve](const void* before, std::string_view key,
+                                                     const Record& record) {
+      absl::StatusOr<Stream::Definition::State> state = evolve(before, key, record);
       const MutexLock evolved(mutex_);
       if (state.ok()) {
         made_[state->get()] = *state;

@@ -1,5 +1,6 @@
 // When a start or a rebuild goes on from the folder, and when it replays.
 
+#include "engine/importer.h"
 #include "engine/tables/table_image.h"
 #include "tests/engine/tables/disk/fixture.h"
 #include "tests/support/another_build.h"
@@ -48,6 +49,31 @@ TEST_F(ResumingTest, AFirstReplayFindsTheRowsAndLabelsOfItsEarlierFlushes) {
   const std::vector<Clash> clashes = store->Health().clashes;
   ASSERT_EQ(clashes.size(), 1U);
   EXPECT_THAT(clashes.front().rows, ElementsAre(KeyOfNumber(1), "late"));
+}
+
+TEST_F(ResumingTest, ARemovedDerivedRowStaysRemovedAndBeginsAgain) {
+  setup.layer_records = 50'000;
+  ASSERT_OK(Open(tickets));
+  for (const int events : {1, 2, 1, 1}) {
+    ASSERT_OK(Commit(*store, Changes(events, tickets.Append("a", 15))));
+    ExpectAnswersOfMemory(tickets);
+    EXPECT_EQ(Restart(tickets), 0);
+  }
+}
+
+TEST_F(ResumingTest, AnImportFoldsItsTablesInATemporaryFolder) {
+  setup.memory = std::size_t{1} << 20;
+  {
+    ASSERT_OK_AND_ASSIGN(const auto importer,
+                         Importer::Open(url, tickets.All(), OptionsOf(tickets)));
+    for (int i = 0; i < 500; ++i) {
+      ASSERT_OK(importer->Add({tickets.Append(KeyOfNumber(i), 1, KeyOfNumber(i))}, Timestamp{i}));
+    }
+    EXPECT_THAT(importer->Add({tickets.Append("late", 1, KeyOfNumber(0))}, Timestamp{500}),
+                StatusIs(StatusCode::kAlreadyExists));
+    EXPECT_FALSE(std::filesystem::is_empty(cache));
+  }
+  EXPECT_TRUE(std::filesystem::is_empty(cache));
 }
 
 TEST_F(ResumingTest, AnotherBuildResumesOnlyIfAllFunctionsHaveEqualVersions) {

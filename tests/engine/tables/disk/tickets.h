@@ -73,6 +73,11 @@ struct Tickets {
     ticket.label = event.label.empty() ? std::move(ticket.label) : std::move(event.label);
     return ticket;
   }
+  // It removes rows, and begins them again.
+  static absl::StatusOr<Ticket> AddUpTo20(Ticket ticket, std::string_view payload) {
+    ticket = Add(std::move(ticket), payload);
+    return ticket.sum > 20 ? RemoveRow() : absl::StatusOr<Ticket>(ticket);
+  }
   static std::string AmountOf(std::string_view payload) {
     return std::to_string(Ticket::Of(payload).sum);
   }
@@ -115,7 +120,7 @@ struct Tickets {
         return digits;
       },
       rules.index_version};
-  const DerivedTable<Ticket> by_amount{table, "by-amount", AmountOf, Add, Codec()};
+  const DerivedTable<Ticket> by_amount{table, "by-amount", AmountOf, AddUpTo20, Codec()};
   const EventLog log{2, "log"};
   const DerivedTable<Ticket> log_by_amount{log, "log-by-amount", AmountOf, Add, Codec()};
   const StateTable<Ticket> secrets{3, "secrets", Ticket::Of, Codec()};

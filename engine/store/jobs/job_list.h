@@ -7,6 +7,7 @@
 
 #include "engine/backend/key_value.h"
 #include "engine/base/workers.h"
+#include "engine/state/view.h"
 #include "engine/store.h"
 
 namespace engine::inline libhalo {
@@ -17,6 +18,9 @@ class ListedJob : public Job {
   virtual bool is_subscriber() const = 0;
   // Ends its term, and begins no other. Never blocks.
   virtual void RequestStop() = 0;
+  // Whether it leads, and has nothing to do on that view. Otherwise it is made to look at once.
+  // A job of RunAsLeader counts as caught up.
+  virtual bool HasCaughtUp(const View& view) = 0;
 };
 
 // Thread-safe; never blocks.
@@ -36,6 +40,9 @@ class JobList {
   void Add(ListedJob& job);
   void Remove(ListedJob& job);
   void Stop();
+
+  // Returns nothing while a job has work on that view, and otherwise the first error of any.
+  std::optional<absl::Status> StatusIfCaughtUp(const View& view) const;
 
   // Adds the jobs of this process, with a lag of 0 for subscribers.
   void List(std::map<std::string, JobHealth>& jobs) const;

@@ -17,6 +17,9 @@ struct StoredCheckpoint {
   absl::Status PutUnlessSet(ViewReader& state,
                             absl::FunctionRef<Checkpoint(const Stream&)> start_in) const;
 
+  const std::string& NameOfStream(const Record& event) const {
+    return std::ranges::find(streams, event.stream, &Stream::id)->name();
+  }
   // Names the event in an error.
   std::string Describe(const Record& event) const;
 
@@ -28,6 +31,14 @@ struct StoredCheckpoint {
 // Fails with kInvalidArgument unless a job may have that name and follow those streams.
 absl::StatusOr<StoredCheckpoint> CheckpointOfJob(StoreCore& core, const std::string& name,
                                                  std::vector<Stream> events);
+
+// A job that another name has taken over keeps this as its checkpoint. No stream reaches it.
+inline Checkpoint MarkOfRenaming() {
+  return {Position{INT64_MAX}, Digest::kEmpty};
+}
+inline bool IsMarkOfRenaming(const void* checkpoint) {
+  return checkpoint != nullptr && *static_cast<const Checkpoint*>(checkpoint) == MarkOfRenaming();
+}
 
 // A job has no checkpoint before its first commit. So that ResetJob in another process knows the
 // job even then, its leader puts a row with this key into KeyValue.

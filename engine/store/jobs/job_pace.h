@@ -31,6 +31,8 @@ class JobPace {
   bool has_halved_ = false;  // The last failure has made the pages smaller.
 };
 
+bool NamesPause(const absl::Status& failure);
+
 // Returns the failure of a job's function, with `events` before its message.
 absl::Status FailureAt(const std::string& events, const absl::Status& failure);
 

@@ -4,7 +4,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/store/fetch.h"
-#include "engine/store/job_checkpoint.h"
+#include "engine/store/jobs/stored_checkpoint.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/subscription.h"
 #include "engine/store/write.h"

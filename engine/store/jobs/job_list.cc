@@ -1,4 +1,4 @@
-#include "engine/store/job_list.h"
+#include "engine/store/jobs/job_list.h"
 
 #include "engine/base/status_message.h"
 
@@ -73,6 +73,18 @@ void JobList::Stop() {
   for (ListedJob* job : jobs_) {
     job->RequestStop();
   }
+}
+
+std::optional<absl::Status> JobList::StatusIfCaughtUp(const View& view) const {
+  const MutexLock lock(mutex_);
+  absl::Status first;
+  for (ListedJob* job : jobs_) {
+    if (!job->HasCaughtUp(view)) {
+      return std::nullopt;
+    }
+    first.Update(job->status());
+  }
+  return first;
 }
 
 void JobList::List(std::map<std::string, JobHealth>& jobs) const {

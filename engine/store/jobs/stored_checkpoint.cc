@@ -1,8 +1,8 @@
-#include "engine/store/job_checkpoint.h"
+#include "engine/store/jobs/stored_checkpoint.h"
 
 #include <absl/strings/str_format.h>
 
-#include "engine/store/leased_job.h"
+#include "engine/store/jobs/leased_job.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/subscription.h"
 
@@ -55,8 +55,7 @@ absl::Status StoredCheckpoint::PutUnlessSet(
 }
 
 std::string StoredCheckpoint::Describe(const Record& event) const {
-  return absl::StrFormat("event %d of %s", Raw(event.position),
-                         std::ranges::find(streams, event.stream, &Stream::id)->name());
+  return absl::StrFormat("event %d of %s", Raw(event.position), NameOfStream(event));
 }
 
 absl::StatusOr<StoredCheckpoint> CheckpointOfJob(StoreCore& core, const std::string& name,

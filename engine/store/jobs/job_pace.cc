@@ -1,4 +1,4 @@
-#include "engine/store/job_pace.h"
+#include "engine/store/jobs/job_pace.h"
 
 #include <utility>
 
@@ -22,6 +22,10 @@ absl::Status RetryAfter(Duration pause, absl::Status failure) {
   AppendU64(std::clamp(pause, Duration::zero(), kLongestNamedPause).count(), ticks);
   failure.SetPayload(kNamedPauseMark, absl::Cord(ticks));
   return failure;
+}
+
+bool NamesPause(const absl::Status& failure) {
+  return failure.GetPayload(kNamedPauseMark).has_value();
 }
 
 absl::Status FailureAt(const std::string& events, const absl::Status& failure) {

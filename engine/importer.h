@@ -1,0 +1,36 @@
+// Importer fills an empty store with the history of another system, at its original times.
+// docs/library/moving.md is its manual.
+
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "engine/store.h"
+
+namespace engine::inline libhalo {
+
+// One thread. Its calls block. After any error, all later calls fail with it. Nobody sees anything
+// before Commit, and without that the store stays empty.
+class Importer {
+ public:
+  // Takes what Store::Open takes. Of the options, only `migrate`, `postgres` and `on_disk` with its
+  // `snapshot_dir` count. Fails as Store::Open does, and with kAlreadyExists unless the store is
+  // empty.
+  static absl::StatusOr<std::unique_ptr<Importer>> Open(const std::string& where,
+                                                        std::vector<Stream> streams,
+                                                        const StoreOptions& options = {});
+  virtual ~Importer() = default;
+
+  // Adds one write. Its time must not lie before that of the last one, nor in the future. Fails
+  // with kInvalidArgument if a function refuses it, and with kAlreadyExists if a unique index does.
+  // The error begins with the number of the call.
+  virtual absl::Status Add(const Changes& changes, Timestamp time, const Metadata& metadata) = 0;
+  absl::Status Add(const Changes& changes, Timestamp time) { return Add(changes, time, {}); }
+
+  // Reads all back, and commits it. After kUnknown the store has either everything or nothing.
+  virtual absl::Status Commit() = 0;
+};
+
+}  // namespace engine::inline libhalo

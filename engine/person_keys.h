@@ -1,0 +1,32 @@
+// Events can never be removed, so seal the personal fields in them under a key for each person.
+// Store::Erase (engine/store.h) destroys one key. docs/library/removing-data.md is the manual.
+
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "engine/reader.h"
+
+namespace engine::inline libhalo {
+
+// A table with one key of AES-256-GCM for each person. Give it to Store::Open like any other. A
+// person is named by an id that says nothing about them, because that id is not erased.
+class PersonKeys : public StateTable<std::string> {
+ public:
+  PersonKeys(std::uint32_t number, std::string name);
+
+  // Returns the sealed bytes, which are 37 more than the text's. Call it in the function of a
+  // write, and return `changes` from that, because it adds a key there if the person has none.
+  absl::StatusOr<std::string> Seal(const Reader& state, const std::string& person,
+                                   std::string_view text, Changes& changes) const;
+
+  // Returns the text, or nothing if the person has been erased since it was sealed. Fails with
+  // kInvalidArgument for bytes that Seal did not make.
+  absl::StatusOr<std::optional<std::string>> Open(const Reader& state, const std::string& person,
+                                                  std::string_view sealed) const;
+};
+
+}  // namespace engine::inline libhalo

@@ -1,0 +1,58 @@
+// The Async forms of the calls that need a thread while they run.
+
+#include "engine/store/call.h"
+#include "engine/store/core.h"
+
+namespace engine::inline libhalo {
+
+void Store::RunInBackground(std::function<void(Store& store, Duration left)> call,
+                            std::optional<Duration> timeout, Callback<absl::Status> done) {
+  absl::Status refusal = CheckCallAllowed(AllowedCalls::kReads);
+  refusal.Update(CheckTimeout(timeout));
+  const auto start = [&, core = core_.get()](Callback<absl::StatusOr<bool>> end) {
+    core->background().Post([core, call = std::move(call), deadline = core->NewDeadline(timeout),
+                             fence = core->callbacks().default_fence(),
+                             end = std::move(end)]() mutable {
+      const Duration left = deadline.Remaining();
+      if (!CheckTimeout(left).ok()) {
+        return end(
+            absl::DeadlineExceededError("other calls have had all threads until the timeout"));
+      }
+      // The core waits for its calls when it is destroyed, so this need not keep it alive.
+      Store store(std::shared_ptr<StoreCore>(std::shared_ptr<StoreCore>(), core));
+      const Callbacks::FenceScope fenced(&core->callbacks(), std::move(fence));
+      call(store, left);
+      end(true);
+    });
+  };
+  core_->callbacks().Run<bool>(
+      refusal,
+      [done = std::move(done)](const absl::StatusOr<bool>& ran) mutable { done(ran.status()); },
+      start);
+}
+
+void Store::HistoryAsync(const Stream& table, std::string key, const HistoryOptions& options,
+                         Callback<absl::StatusOr<std::vector<Record>>> done) {
+  const auto read = [table, key = std::move(key), options](Store& store, Duration left) {
+    HistoryOptions rest = options;
+    rest.timeout = left;
+    return store.History(table, key, rest);
+  };
+  InBackground(read, options.timeout, std::move(done));
+}
+
+void Store::PurgeAsync(const Stream& table, std::optional<Duration> timeout,
+                       Callback<absl::Status> done) {
+  InBackground([table](Store& store, Duration left) { return store.Purge(table, left); }, timeout,
+               std::move(done));
+}
+
+void Store::EraseAsync(const PersonKeys& keys, std::string person, std::optional<Duration> timeout,
+                       Callback<absl::Status> done) {
+  const auto erase = [keys, person = std::move(person)](Store& store, Duration left) {
+    return store.Erase(keys, person, left);
+  };
+  InBackground(erase, timeout, std::move(done));
+}
+
+}  // namespace engine::inline libhalo

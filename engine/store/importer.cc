@@ -1,0 +1,238 @@
+#include "engine/importer.h"
+
+#include <absl/container/flat_hash_map.h>
+#include <absl/strings/str_format.h>
+
+#include "engine/backend/load_checker.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_message.h"
+#include "engine/store/backend.h"
+#include "engine/store/own_streams.h"
+#include "engine/tables/disk/disk_projection.h"
+#include "engine/tables/disk/disk_tables.h"
+#include "engine/tables/metadata_log.h"
+#include "engine/tables/view_reader.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+constexpr std::size_t kImportBatchBytes = std::size_t{1} << 20;
+
+// Numbers the records of one stream, and folds them as a replay will.
+class ImportedStream {
+ public:
+  ImportedStream(TableSpecPtr table, const std::string& directory)
+      : table_(std::move(table)), projection_(MakeTemporaryProjection(table_, directory)) {}
+
+  absl::Status Begin() {
+    return projection_->Resume([](const StreamCursor& /*saved*/) { return false; }).status();
+  }
+
+  // It adds nothing for the removal of a missing key.
+  absl::Status Add(const Change& change, Tx tx, Timestamp time, std::uint16_t flags,
+                   std::vector<Record>& records) {
+    Record record{.stream = table_->stream.id(),
+                  .position = Next(end_.position()),
+                  .tx = tx,
+                  .key = change.key,
+                  .at = time,
+                  .payload = Payload(change.payload)};
+    if (!change.key.empty()) {
+      record.previous = std::exchange(newest_[change.key],
+                                      change.removes ? Position::kBeforeFirst : record.position);
+    }
+    if (change.removes && record.previous == Position::kBeforeFirst) {
+      return absl::OkStatus();
+    }
+    record.flags = flags | (table_->stream.definition().holds_events ? kEventRecord : kStateRecord);
+    record.flags |= change.removes ? kTombstone : 0;
+    record.checksum = RowChecksum(record);
+    record.digest = ChainDigest(end_.digest(), record);
+    end_ = Checkpoint::After(record);
+    RETURN_IF_ERROR(AsRefusal(projection_->Apply(records.emplace_back(std::move(record)))));
+    is_checked_ = table_->indexes.empty() && table_->derived.empty();
+    return absl::OkStatus();
+  }
+
+  // Call it after each write, because an index has only the states that a write leaves.
+  absl::Status CheckModels() {
+    if (std::exchange(is_checked_, true)) {
+      return absl::OkStatus();
+    }
+    const auto image = std::static_pointer_cast<const TableImage>(projection_->Publish());
+    absl::Status fault = image->failure;
+    std::ranges::for_each(image->derived_faults, [&fault](const auto& one) { fault.Update(one); });
+    for (std::size_t slot = 0; slot < table_->indexes.size(); ++slot) {
+      const IndexFaults& faults = image->index_faults[slot];
+      if (!GUARD("library.imports-unique", faults.clashes.empty())) {
+        return absl::AlreadyExistsError(
+            absl::StrFormat("another row of %s has the same key in the unique index %s",
+                            table_->stream.name(), table_->indexes[slot].name()));
+      }
+      if (faults.refused > 0) {
+        fault.Update(
+            VisitRefusedRows(image->layer, slot, [&](const TableRow&, const absl::Status& why) {
+              fault.Update(why);
+              return false;
+            }));
+      }
+    }
+    return AsRefusal(fault);
+  }
+
+  // A table on disk tries its codec when it flushes.
+  absl::Status Finish() { return AsRefusal(projection_->CheckReplayed()); }
+
+ private:
+  // Nothing is stored yet, so nothing is lost.
+  static absl::Status AsRefusal(const absl::Status& status) {
+    return absl::IsDataLoss(status) ? absl::InvalidArgumentError(MessageOf(status)) : status;
+  }
+
+  const TableSpecPtr table_;
+  const std::unique_ptr<Projection> projection_;
+  absl::flat_hash_map<std::string, Position> newest_;
+  Checkpoint end_;
+  bool is_checked_ = true;
+};
+
+class StoreImporter final : public Importer {
+ public:
+  StoreImporter(Declarations declared, std::unique_ptr<Loader> target)
+      : declared_(std::move(declared)), target_(std::move(target)), sent_(target_.get()) {}
+
+  absl::Status Begin(const std::string& directory) {
+    for (const TableSpecPtr& table : declared_.tables()) {
+      RETURN_IF_ERROR(
+          streams_.try_emplace(table->stream.id(), table, directory).first->second.Begin());
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Add(const Changes& changes, Timestamp time, const Metadata& metadata) override {
+    ++calls_;
+    if (const absl::Status added = end_.ok() ? AddWrite(changes, time, metadata) : absl::OkStatus();
+        !added.ok()) {
+      end_ = {added.code(), absl::StrFormat("write %d: %s", calls_, MessageOf(added))};
+    }
+    return end_;
+  }
+
+  absl::Status Commit() override {
+    RETURN_IF_ERROR(end_);
+    const absl::Status committed = VerifyAndCommit();
+    end_ = committed.ok() ? absl::FailedPreconditionError("the import has committed") : committed;
+    return committed;
+  }
+
+ private:
+  absl::Status CheckTime(Timestamp time) const {
+    if (time < Timestamp()) {
+      return absl::InvalidArgumentError("its time lies before 1970");
+    }
+    if (!GUARD("library.import-in-order", time >= last_time_)) {
+      return absl::InvalidArgumentError(
+          absl::StrFormat("its time %s lies before %s; sort the writes by their times",
+                          FormatTimestamp(time), FormatTimestamp(last_time_)));
+    }
+    // The store's clock never falls, so all later writes would get such a time.
+    if (!GUARD("library.import-not-ahead", time <= target_->started_at())) {
+      return absl::InvalidArgumentError(
+          "its time lies after the start of the import, which was at " +
+          FormatTimestamp(target_->started_at()));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status AddWrite(const Changes& changes, Timestamp time, const Metadata& metadata) {
+    RETURN_IF_ERROR(CheckTime(time));
+    last_time_ = time;
+    const std::size_t records_before = batch_.size();
+    const std::uint16_t flags = metadata.all().empty() ? 0 : kHasMetadata;
+    std::size_t bytes = 0;
+    for (const Change& change : changes) {
+      RETURN_IF_ERROR(declared_.CheckHasRecords(change.stream));
+      RETURN_IF_ERROR(CheckChange(change));
+      if ((bytes += RowCost(change.key.size(), change.payload.size())) > kMaxTransactionBytes) {
+        return absl::InvalidArgumentError(
+            absl::StrFormat("its records exceed %d bytes", kMaxTransactionBytes));
+      }
+      RETURN_IF_ERROR(streams_.at(change.stream.id()).Add(change, Next(tx_), time, flags, batch_));
+    }
+    if (flags != 0 && batch_.size() > records_before) {
+      ASSIGN_OR_RETURN(const Change stored, ChangeOfMetadata(metadata));
+      if (!streams_.contains(kMetadataStream)) {
+        return absl::InvalidArgumentError("metadata needs Store::MetadataLog() among the streams");
+      }
+      RETURN_IF_ERROR(streams_.at(kMetadataStream).Add(stored, Next(tx_), time, 0, batch_));
+    }
+    for (const Change& change : changes) {
+      RETURN_IF_ERROR(streams_.at(change.stream.id()).CheckModels());
+    }
+    tx_ = batch_.size() > records_before ? Next(tx_) : tx_;
+    batch_bytes_ += bytes;
+    return batch_bytes_ < kImportBatchBytes ? absl::OkStatus() : SendBatch();
+  }
+
+  absl::Status SendBatch() {
+    batch_bytes_ = 0;
+    return batch_.empty() ? absl::OkStatus() : sent_.AddRecords(std::exchange(batch_, {}));
+  }
+
+  // This write also has the present time. Otherwise the first start would take the age of the last
+  // imported one for a jump of the clock, and pause compaction.
+  void AddStoreId() {
+    const Timestamp now = target_->started_at();
+    const Branch first{NewUuidV7(now, SystemRandom()), NewUuidV7(now, SystemRandom()),
+                       kLineageLevel};
+    Record& record = batch_.emplace_back(Record{.stream = kOwnLineageStream,
+                                                .position = Position{1},
+                                                .tx = Next(tx_),
+                                                .key = {},
+                                                .at = now,
+                                                .payload = Payload(FormatBranch(first))});
+    record.checksum = RowChecksum(record);
+    record.digest = ChainDigest(Digest::kEmpty, record);
+  }
+
+  absl::Status VerifyAndCommit() {
+    AddStoreId();
+    RETURN_IF_ERROR(SendBatch());
+    for (auto& [id, stream] : streams_) {
+      RETURN_IF_ERROR(stream.Finish());
+    }
+    RETURN_IF_ERROR(sent_.VerifyCopy(CatalogueWithOwnLogs(declared_), *target_));
+    return target_->Commit();
+  }
+
+  const Declarations declared_;
+  const std::unique_ptr<Loader> target_;
+  LoadChecker sent_;
+  std::map<StreamId, ImportedStream> streams_;
+  std::vector<Record> batch_;
+  std::size_t batch_bytes_ = 0;
+  std::uint64_t calls_ = 0;
+  Tx tx_ = Tx::kBeforeFirst;
+  Timestamp last_time_;
+  absl::Status end_;  // All calls fail with it.
+};
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Importer>> Importer::Open(const std::string& where,
+                                                         std::vector<Stream> streams,
+                                                         const StoreOptions& options) {
+  ASSIGN_OR_RETURN(
+      Declarations declared,
+      DeclareWithOwnTables(std::move(streams),
+                           {.snapshot_dir = options.on_disk == nullptr ? "" : options.snapshot_dir,
+                            .on_disk = options.on_disk}));
+  ASSIGN_OR_RETURN(auto target,
+                   BeginLoadAt(where, CatalogueWithOwnLogs(declared),
+                               {.migrate = options.migrate, .postgres = options.postgres}));
+  auto importer = std::make_unique<StoreImporter>(std::move(declared), std::move(target));
+  RETURN_IF_ERROR(importer->Begin(DirectoryOfFolders(options)));
+  return importer;
+}
+
+}  // namespace engine::inline libhalo

@@ -1,0 +1,182 @@
+// The job of RunWhenDue. It needs no checkpoint: a row's decision also takes the row out of its
+// place in the index, so both commit together.
+
+#include <charconv>
+
+#include "engine/base/bytes.h"
+#include "engine/base/guard.h"
+#include "engine/store/jobs/retried_work.h"
+#include "engine/store/write.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+constexpr std::size_t kDueRowsOfWrite = 100;
+constexpr std::uint64_t kSignOfTime = std::uint64_t{1} << 63;
+
+struct DueRow {
+  friend auto operator<=>(const DueRow&, const DueRow&) = default;
+
+  std::string time;  // It is the row's key in the index.
+  std::string key;
+};
+
+Timestamp TimeOfDueKey(std::string_view key) {
+  std::uint64_t bits = 0;
+  std::from_chars(key.data(), key.data() + key.size(), bits, 16);
+  return {static_cast<std::int64_t>(bits ^ kSignOfTime)};
+}
+
+class DueRows final : public RetriedWork {
+ public:
+  DueRows(StoreCore& core, Stream index, Store::DecideDue decide, const JobOptions& options)
+      : RetriedWork(core, options), index_(std::move(index)), decide_(std::move(decide)) {}
+
+ private:
+  // A row that has failed waits by itself, so that it holds up no other.
+  struct FailedRow {
+    absl::Status why;
+    JobPace pace;
+    Deadline pause_end = Deadline::After({});
+  };
+  using Failures = std::vector<std::pair<DueRow, absl::Status>>;
+
+  absl::Status status() const override {
+    return failed_.empty() ? absl::OkStatus() : failed_.begin()->second.why;
+  }
+
+  absl::StatusOr<JobWait> Attempt(const View& view, Term& term) override {
+    const ViewReader seen(core().declared(), view);
+    std::erase_if(failed_, [&](const auto& row) { return StateOf(seen, row.first) == nullptr; });
+    const Timestamp now = core().Now();
+    std::vector<DueRow> due;
+    Timestamp next = now + kJobErrorLifetime / 4;  // A shared error expires.
+    const auto take = [&](std::string_view time, std::string_view key, const void* /*state*/) {
+      if (TimeOfDueKey(time) > now) {
+        next = std::min(next, TimeOfDueKey(time));
+        return false;
+      }
+      DueRow row{std::string(time), std::string(key)};
+      if (!failed_.contains(row)) {
+        due.push_back(std::move(row));
+      }
+      return due.size() < kDueRowsOfWrite;
+    };
+    seen.VisitRange(index_, {}, {.forgets_rows = true}, take);
+    RETURN_IF_ERROR(seen.error());
+    // Failed rows get writes of their own, and only while no other row is due.
+    const Deadline retry = due.empty() ? ChooseRetries(due) : Deadline::Infinite();
+    if (!due.empty()) {
+      RETURN_IF_ERROR(Commit(due, term));
+      return JobWait();
+    }
+    const auto has_work = [this, next, end = view.Find(index_.id())->digest](const View& later) {
+      return later.Find(index_.id())->digest != end || core().Now() >= next;
+    };
+    return JobWait{
+        std::min<Duration>(std::chrono::microseconds(next.micros - now.micros), retry.Remaining()),
+        has_work,
+        {*index_.definition().source}};
+  }
+
+  // Adds the rows whose pauses have ended first, and returns when the first pause ends.
+  Deadline ChooseRetries(std::vector<DueRow>& rows) const {
+    std::multimap<Deadline, const DueRow*> by_end;
+    for (const auto& [row, failed] : failed_) {
+      by_end.emplace(failed.pause_end, &row);
+    }
+    for (const auto& [end, row] : by_end) {
+      if (end.HasPassed() && rows.size() < kDueRowsOfWrite) {
+        rows.push_back(*row);
+      }
+    }
+    return by_end.empty() ? Deadline::Infinite() : by_end.begin()->first;
+  }
+
+  // Returns null unless the row still has that time.
+  const void* StateOf(const ViewReader& state, const DueRow& row) const {
+    const void* found = nullptr;
+    state.VisitRange(index_, row.time, {.from = row.key, .limit = 1},
+                     [&](std::string_view /*time*/, std::string_view key, const void* of_key) {
+                       found = key == row.key ? of_key : nullptr;
+                       return false;
+                     });
+    return found;
+  }
+
+  absl::Status Commit(const std::vector<DueRow>& rows, const Term& term) {
+    Failures failures;
+    const absl::Status written =
+        CommitWrite(core(), [&](ViewReader& state) { return Decide(rows, state, failures); },
+                    {.fence = term.fence(), .timeout = kJobWriteTimeout})
+            .status();
+    for (const auto& [row, why] : failures) {
+      FailedRow& failed = failed_[row];
+      failed.why = FailureAt("the row " + row.key, why);
+      failed.pause_end = Deadline::After(failed.pace.PauseAfter(why, options()));
+    }
+    return written == StaysDueError() ? absl::OkStatus() : written;
+  }
+
+  // It may run several times.
+  absl::Status Decide(const std::vector<DueRow>& rows, ViewReader& state,
+                      Failures& failures) const {
+    failures.clear();
+    const Deadline until = Deadline::After(kJobWriteTime);
+    for (const DueRow& row : rows) {
+      const void* const due = StateOf(state, row);
+      RETURN_IF_ERROR(state.error());
+      if (due == nullptr || TimeOfDueKey(row.time) > state.now()) {
+        continue;
+      }
+      const absl::Status decided = state.Decide([&] { return decide_(state, row.key, due); });
+      if (IsLocalFault(decided)) {
+        return decided;
+      }
+      if (!decided.ok()) {
+        failures.emplace_back(row, decided);
+      } else if (!GUARD("library.due-once", StateOf(state, row) == nullptr)) {
+        // Its changes cannot be taken back alone, so the other rows come again without it.
+        failures.emplace_back(row, StaysDueError());
+        return StaysDueError();
+      }
+      if (state.bytes() >= kJobWriteBytes || until.HasPassed()) {
+        break;
+      }
+    }
+    return state.error();
+  }
+
+  static absl::Status StaysDueError() {
+    return absl::FailedPreconditionError(
+        "its decision must change or remove the time at which it is due");
+  }
+
+  const Stream index_;
+  const Store::DecideDue decide_;
+  std::map<DueRow, FailedRow> failed_;
+};
+
+}  // namespace
+
+std::string DueKeyOf(std::optional<Timestamp> time) {
+  return time ? ToHex(static_cast<std::uint64_t>(time->micros) ^ kSignOfTime) : "";
+}
+
+absl::StatusOr<std::unique_ptr<Job>> Store::RunForDueRows(const std::string& name,
+                                                          const Stream& index, DecideDue decide,
+                                                          const JobOptions& options) {
+  const std::string lease = name + "/" + index.name();
+  RETURN_IF_ERROR(LeasedJob::CheckStart(*core_, lease));
+  RETURN_IF_ERROR(core_->declared().Locate(index).status());
+  RETURN_IF_ERROR(RetriedWork::CheckPause(options));
+  if (options.starts_at_end || options.park_after != 0 || options.parked ||
+      !options.former_name.empty()) {
+    return absl::InvalidArgumentError("RunWhenDue follows no events, and takes only longest_pause");
+  }
+  ASSIGN_OR_RETURN(const JobList::Claim claim, core_->jobs().ClaimNames({lease}));
+  return std::make_unique<LeasedJob>(
+      core_, claim, lease, std::make_unique<DueRows>(*core_, index, std::move(decide), options));
+}
+
+}  // namespace engine::inline libhalo

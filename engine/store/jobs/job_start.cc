@@ -1,0 +1,150 @@
+#include "engine/store/jobs/job_start.h"
+
+#include "engine/base/guard.h"
+#include "engine/base/logging.h"
+#include "engine/store/jobs/retried_work.h"
+#include "engine/store/jobs/unhandled_events.h"
+#include "engine/store/own_streams.h"
+#include "engine/store/past.h"
+#include "engine/store/write.h"
+#include "engine/tables/user_code.h"
+
+namespace engine::inline libhalo {
+
+absl::StatusOr<JobStart> JobStart::Make(StoreCore& core, const StoredCheckpoint& stored,
+                                        const JobOptions& options) {
+  JobStart start(core, stored, options.starts_at_end);
+  if (options.former_name == stored.job) {
+    return absl::InvalidArgumentError("a job's former_name must differ from its name");
+  }
+  if (!options.former_name.empty()) {
+    ASSIGN_OR_RETURN(start.former_, CheckpointOfJob(core, options.former_name, stored.streams));
+  }
+  start.LookAtFormerJob();
+  if (options.starts_at_end) {
+    RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
+    RETURN_IF_ERROR(start.StartAtEnd());
+  }
+  for (const std::string& key : stored.Keys()) {
+    core.jobs().NoteStarted(key);
+  }
+  return start;
+}
+
+// A new store has no former job either, so an unknown name cannot be refused.
+void JobStart::LookAtFormerJob() {
+  const ViewPtr view = core_->runtime().main().Last();
+  const ViewReader seen(core_->declared(), *view);
+  for (const Stream& stream : former_ ? stored_.streams : std::vector<Stream>()) {
+    const Checkpoint* own = seen.Find(CheckpointTable(), stored_.KeyOf(stream));
+    may_take_back_ = may_take_back_ || IsMarkOfRenaming(own);
+    if (own == nullptr && seen.End(stream) != Checkpoint() &&
+        seen.Find(CheckpointTable(), former_->KeyOf(stream)) == nullptr) {
+      Log(Severity::kWarning, "no job with that former_name has a checkpoint",
+          {{"job", stored_.job}, {"former_name", former_->job}, {"stream", stream.name()}});
+    }
+  }
+}
+
+absl::Status JobStart::StartAtEnd() {
+  // A former job that has started and never committed still has all its events to handle.
+  std::set<StreamId> unhandled;
+  for (const Stream& stream : former_ ? stored_.streams : std::vector<Stream>()) {
+    ASSIGN_OR_RETURN(const std::optional<Entry> mark,
+                     core_->runtime().engine().key_value().Get(StartMarkOf(former_->KeyOf(stream)),
+                                                               core_->NewDeadline()));
+    if (mark) {
+      unhandled.insert(stream.id());
+    }
+  }
+  const auto begin = [&](ViewReader& state) {
+    skips_through_ = state.view().at;
+    RETURN_IF_ERROR(state.Decide([&] { return TakeOver(state); }));
+    return stored_.PutUnlessSet(state, [&](const Stream& one) {
+      return unhandled.contains(one.id()) ? Checkpoint() : state.End(one);
+    });
+  };
+  return CommitWrite(*core_, begin, {}).status();
+}
+
+// The mark that is left behind stops the former job, also in a release that still runs it.
+Changes JobStart::TakeOver(const Reader& state) const {
+  Changes changes;
+  for (const Stream& stream : former_ ? stored_.streams : std::vector<Stream>()) {
+    const Checkpoint* own = state.Find(CheckpointTable(), stored_.KeyOf(stream));
+    const Checkpoint* former = state.Find(CheckpointTable(), former_->KeyOf(stream));
+    if ((own != nullptr && !(may_take_back_ && IsMarkOfRenaming(own))) ||
+        IsMarkOfRenaming(former)) {
+      continue;
+    }
+    if (former != nullptr) {
+      changes.push_back(CheckpointTable().Put(stored_.KeyOf(stream), former->ToString()));
+    }
+    changes.push_back(CheckpointTable().Put(former_->KeyOf(stream), MarkOfRenaming().ToString()));
+  }
+  return changes;
+}
+
+absl::StatusOr<bool> JobStart::Prepare(const View& view, const Term& term) {
+  const WriteOptions fenced = {.fence = term.fence(), .timeout = kJobWriteTimeout};
+  const ViewReader seen(core_->declared(), view);
+  if (!GUARD("library.takes-former-place", TakeOver(seen).empty())) {
+    const auto move = [&](ViewReader& state) {
+      return state.Decide([&] { return TakeOver(state); });
+    };
+    RETURN_IF_ERROR(CommitWrite(*core_, move, fenced).status());
+    return true;
+  }
+  for (const std::string& key : stored_.Keys()) {
+    if (IsMarkOfRenaming(seen.Find(CheckpointTable(), key))) {
+      return absl::FailedPreconditionError(
+          "a job with another name has taken over; to go back, restart with that one as "
+          "former_name");
+    }
+  }
+  may_take_back_ = false;
+  if (stored_.IsSet(seen)) {
+    return false;
+  }
+  RETURN_IF_ERROR(starts_at_end_ ? StartAgain(view, fenced) : Mark(seen));
+  return starts_at_end_;
+}
+
+// A restore has taken the job's checkpoint. The events that have come since must not be skipped.
+absl::Status JobStart::StartAgain(const View& view, const WriteOptions& fenced) const {
+  MergedCheckpoint start;
+  for (const Stream& stream : stored_.streams) {
+    ASSIGN_OR_RETURN(const Checkpoint end, FindPastEnd(core_->runtime().journal(), stream,
+                                                       view.Find(stream.id())->position,
+                                                       skips_through_, core_->NewDeadline()));
+    start.Set(stream.id(), end);
+  }
+  const auto begin = [&](ViewReader& state) {
+    return HistoriesOf(stored_.streams, state.view()) == HistoriesOf(stored_.streams, view)
+               ? stored_.PutUnlessSet(state, [&](const Stream& one) { return start.Of(one.id()); })
+               : absl::OkStatus();
+  };
+  return CommitWrite(*core_, begin, fenced).status();
+}
+
+// A job that was renamed without its former name repeats all its work, so the log tells of that.
+absl::Status JobStart::Mark(const Reader& state) {
+  if (has_marked_) {
+    return absl::OkStatus();
+  }
+  const bool is_first = !std::exchange(has_logged_, true);
+  for (const Stream& stream : stored_.streams) {
+    const std::string key = stored_.KeyOf(stream);
+    if (const std::uint64_t events = Raw(state.End(stream).position());
+        is_first && events > 0 && state.Find(CheckpointTable(), key) == nullptr) {
+      Log(Severity::kInfo, "a new job begins with the events that exist",
+          {{"job", stored_.job}, {"stream", stream.name()}, {"events", events}});
+    }
+    RETURN_IF_ERROR(core_->runtime().engine().key_value().Put(StartMarkOf(key), "", std::nullopt,
+                                                              Deadline::After(kJobWriteTimeout)));
+  }
+  has_marked_ = true;
+  return absl::OkStatus();
+}
+
+}  // namespace engine::inline libhalo

@@ -1,0 +1,44 @@
+// JobStart gives a job its first checkpoint: that of its former name, the end of its streams, or
+// none. A restore can take that away again, so the leader asks before each attempt.
+
+#pragma once
+
+#include "engine/store/jobs/stored_checkpoint.h"
+
+namespace engine::inline libhalo {
+
+// One thread at a time. Its calls block, and fail as a write does.
+class JobStart {
+ public:
+  // REQUIRES: this process has claimed the job's names.
+  static absl::StatusOr<JobStart> Make(StoreCore& core, const StoredCheckpoint& stored,
+                                       const JobOptions& options);
+
+  void BeginTerm() { has_marked_ = false; }
+  // Returns true if it has written, so that the view is outdated. Fails with kFailedPrecondition if
+  // another name has taken the job over.
+  absl::StatusOr<bool> Prepare(const View& view, const Term& term);
+
+ private:
+  JobStart(StoreCore& core, StoredCheckpoint stored, bool starts_at_end)
+      : core_(&core), stored_(std::move(stored)), starts_at_end_(starts_at_end) {}
+
+  // Returns the changes that move the checkpoints of the former name to this one.
+  Changes TakeOver(const Reader& state) const;
+  void LookAtFormerJob();
+  absl::Status StartAtEnd();
+  absl::Status StartAgain(const View& view, const WriteOptions& fenced) const;
+  absl::Status Mark(const Reader& state);
+
+  StoreCore* core_;
+  StoredCheckpoint stored_;
+  std::optional<StoredCheckpoint> former_;
+  bool starts_at_end_;
+  Timestamp skips_through_;  // It is the time of the newest record at the start.
+  // Only a job that has started after its renaming goes back, or two would take turns for ever.
+  bool may_take_back_ = false;
+  bool has_marked_ = false;
+  bool has_logged_ = false;
+};
+
+}  // namespace engine::inline libhalo

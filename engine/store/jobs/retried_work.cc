@@ -1,0 +1,48 @@
+#include "engine/store/jobs/retried_work.h"
+
+#include "engine/base/guard.h"
+#include "engine/tables/disk/disk_store.h"
+#include "engine/tables/user_code.h"
+
+namespace engine::inline libhalo {
+
+bool IsLocalFault(const absl::Status& failure) {
+  return IsDiskFault(failure) || IsOutOfMemory(failure);
+}
+
+absl::Status RetriedWork::CheckPause(const JobOptions& options) {
+  return CheckTimeout(options.longest_pause, "longest_pause");
+}
+
+std::optional<JobWait> RetriedWork::Step(LeasedJob& job, Term& term) {
+  const ViewPtr view = core_.runtime().main().Last();
+  if (pause_ && pause_->place == PlaceIn(*view)) {
+    if (const Duration left = pause_->end.Remaining(); left > Duration::zero()) {
+      job.Report(term, pause_->failure);  // A shared error expires.
+      return JobWait{
+          std::min(left, kJobErrorLifetime / 4),
+          [this, place = pause_->place](const View& later) { return PlaceIn(later) != place; }};
+    }
+    if (GUARD_AGAINST("library.hands-over", pace_.should_hand_over())) {
+      return std::nullopt;  // Its error stays visible until an attempt succeeds.
+    }
+  }
+  pause_.reset();
+  const absl::Status health = CheckHealthy(*view);
+  const absl::StatusOr<JobWait> wait = health.ok() ? Attempt(*view, term) : health;
+  if (wait.ok()) {
+    pace_.NoteProgress();
+    job.Report(term, status());
+    return *wait;
+  }
+  if (IsFenced(wait.status())) {
+    job.Report(term, absl::OkStatus());  // The next leader reports what still fails.
+    return std::nullopt;
+  }
+  pause_ = {wait.status(), Deadline::After(pace_.PauseAfter(wait.status(), options_)),
+            PlaceIn(*core_.runtime().main().Last())};
+  job.Report(term, wait.status());
+  return JobWait();
+}
+
+}  // namespace engine::inline libhalo

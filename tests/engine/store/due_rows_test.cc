@@ -1,0 +1,165 @@
+// RunWhenDue, and the threads of jobs that wait.
+
+#include <filesystem>
+
+#include "engine/testing.h"
+#include "tests/engine/store/job_fixture.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+// An event is the time at which its key is due, in microseconds, or else "fired".
+struct Alarm {
+  bool operator==(const Alarm&) const = default;
+
+  std::optional<Timestamp> due;
+  int fired = 0;
+};
+
+struct Alarms {
+  static Alarm Evolve(Alarm alarm, std::string_view event) {
+    alarm.fired += event == "fired" ? 1 : 0;
+    alarm.due =
+        event == "fired" ? std::nullopt : std::optional(Timestamp{std::stoll(std::string(event))});
+    return alarm;
+  }
+  Change Set(const std::string& key, Timestamp time) const {
+    return table.Append(key, std::to_string(time.micros));
+  }
+  auto Fire() const {
+    return [this](const Reader&, std::string_view key, const Alarm&) -> Decision {
+      return Changes{table.Append(std::string(key), "fired")};
+    };
+  }
+
+  const EventTable<Alarm> table{5, "alarms", Evolve};
+  const DueIndex<Alarm> by_time{table, "by-time", &Alarm::due};
+};
+
+class DueRowsTest : public testing::Test {
+ protected:
+  int Fired(const std::string& key) {
+    return fixture.store().Read(alarms.table, key).value().fired;
+  }
+
+  const Alarms alarms;
+  test::Fixture fixture{{alarms.table, alarms.by_time}};
+};
+
+TEST_F(DueRowsTest, ARowFiresOnceWhenItsTimeHasCome) {
+  using std::chrono::hours;
+  const auto job = fixture.store().RunWhenDue("ring", alarms.by_time, alarms.Fire()).value();
+  fixture.Given({alarms.Set("past", Timestamp{-5}), alarms.Set("soon", fixture.now() + hours(1)),
+                 alarms.Set("moved", fixture.now() + hours(1))});
+  fixture.Given({alarms.Set("moved", fixture.now() + hours(48))});
+  ASSERT_OK(fixture.Advance(hours(1) - std::chrono::microseconds(1)));
+  EXPECT_THAT((std::vector{Fired("past"), Fired("soon"), Fired("moved")}), ElementsAre(1, 0, 0));
+  ASSERT_OK(fixture.Advance(std::chrono::microseconds(1)));
+  EXPECT_THAT((std::vector{Fired("past"), Fired("soon"), Fired("moved")}), ElementsAre(1, 1, 0));
+  ASSERT_OK(fixture.Advance(hours(100)));
+  EXPECT_THAT((std::vector{Fired("past"), Fired("soon"), Fired("moved")}), ElementsAre(1, 1, 1));
+}
+
+TEST_F(DueRowsTest, ARowThatFailsOrStaysDueHoldsUpNoOtherAndHasNoEffect) {
+  std::atomic<bool> is_broken = true;
+  const auto decide = [&](const Reader& state, std::string_view key,
+                          const Alarm& alarm) -> Decision {
+    if (is_broken && key == "a") {
+      return absl::NotFoundError("no bell");
+    }
+    return is_broken && key == "c" ? Changes{alarms.table.Append("wrong", "fired")}
+                                   : alarms.Fire()(state, key, alarm);
+  };
+  for (const char* key : {"a", "b", "c", "d"}) {
+    fixture.Given({alarms.Set(key, fixture.now())});
+  }
+  const auto job = fixture.store().RunWhenDue("ring", alarms.by_time, decide).value();
+  const auto has_fired = [&](const char* key) {
+    return support::WaitFor([&] { return Fired(key) == 1; }, support::Soon());
+  };
+  ASSERT_TRUE(has_fired("d"));
+  ASSERT_EQ(Fired("wrong"), 0);
+  EXPECT_THAT(fixture.Advance(), StatusIs(StatusCode::kNotFound, "the row a: no bell"));
+  EXPECT_EQ(Fired("b"), 1);
+  is_broken = false;
+  EXPECT_TRUE(has_fired("a") && has_fired("c"));
+  EXPECT_OK(fixture.Advance());
+}
+
+TEST_F(DueRowsTest, ManyRowsThatFailAtOnceAgainHoldUpNoLaterOne) {
+  Changes changes = {alarms.Set("good", fixture.now())};
+  for (int i = 0; i < 300; ++i) {
+    changes.push_back(alarms.Set(std::to_string(i), Timestamp{i}));
+  }
+  fixture.Given(changes);
+  const auto decide = [&](const Reader& state, std::string_view key, const Alarm& alarm) {
+    return key == "good" ? alarms.Fire()(state, key, alarm)
+                         : RetryAfter({}, absl::NotFoundError("no bell"));
+  };
+  const auto job = fixture.store().RunWhenDue("ring", alarms.by_time, decide).value();
+  EXPECT_TRUE(support::WaitFor([&] { return Fired("good") == 1; }, support::Soon()));
+}
+
+TEST_F(NumbersJobTest, EachTimerFiresOnceWhileLeadersComeAndGo) {
+  constexpr int kTimers = 300;
+  const Alarms alarms;
+  const auto open = [&] {
+    return Store::Open(url, {kNotes, alarms.table, alarms.by_time},
+                       {.lease_ttl = std::chrono::milliseconds(600)})
+        .value();
+  };
+  const std::unique_ptr<Store> stores[] = {open(), open()};
+  Changes timers;
+  for (int i = 0; i < kTimers; ++i) {
+    timers.push_back(
+        alarms.Set(std::to_string(i), SystemClock().Now() + std::chrono::milliseconds(10 * i)));
+  }
+  ASSERT_OK(Commit(*stores[0], timers));
+  std::atomic<bool> is_early = false;
+  const auto fire = [&](const Reader& state, std::string_view key, const Alarm& alarm) {
+    is_early = is_early || state.now() < alarm.due;
+    return alarms.Fire()(state, key, alarm);
+  };
+  const std::unique_ptr<Job> jobs[] = {stores[0]->RunWhenDue("ring", alarms.by_time, fire).value(),
+                                       stores[1]->RunWhenDue("ring", alarms.by_time, fire).value()};
+  const auto waiting = [&](const Reader& state) { return state.CountPrefix(alarms.by_time, ""); };
+  // The leader goes on as if it had its lease, until the database refuses it.
+  const auto has_ended = [&] {
+    EXPECT_OK(support::Sql(url, "update halo_leases set expires_at = now() where random() < 0.1"));
+    return stores[0]->Query(waiting).value() == 0;
+  };
+  ASSERT_TRUE(support::WaitFor(has_ended, support::Soon()));
+  EXPECT_FALSE(is_early);
+  EXPECT_OK(stores[1]->Read([&](const Reader& state) {
+    state.ForEach(alarms.table, "", [](std::string_view key, const Alarm& alarm) {
+      EXPECT_EQ(alarm.fired, 1) << key;
+    });
+  }));
+}
+
+TEST(IdleJobsTest, AThousandOfThemHaveNoThreadOfTheirOwn) {
+  const auto threads = [] {
+    return std::distance(std::filesystem::directory_iterator("/proc/self/task"), {});
+  };
+  test::Fixture fixture({kNotes});
+  std::atomic<int> sent = 0;
+  std::vector<std::unique_ptr<Job>> jobs;
+  const auto start = [&](int count) {
+    for (int i = 0; i < count; ++i) {
+      const auto send = [&sent](const Record&, Term&) { return ++sent, absl::OkStatus(); };
+      jobs.push_back(fixture.store().RunOutbox(std::to_string(jobs.size()), kNotes, send).value());
+    }
+    return fixture.Advance();
+  };
+  ASSERT_OK(start(1));
+  // The store has up to four threads for leases, and eight that read pages.
+  const auto most = threads() + 12;
+  ASSERT_OK(start(999));
+  fixture.Given({kNotes.Append("1")});
+  ASSERT_OK(fixture.Advance());
+  EXPECT_EQ(sent, 1000);
+  EXPECT_TRUE(support::WaitFor([&] { return threads() <= most; }, support::Soon())) << threads();
+}
+
+}  // namespace
+}  // namespace engine::inline libhalo

@@ -1,0 +1,98 @@
+// The import of another system's history, into a directory and into Postgres.
+
+#include "engine/importer.h"
+
+#include "engine/past.h"
+#include "tests/engine/store/fixture.h"
+#include "tests/support/private_directory.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+class ImporterTest : public testing::TestWithParam<bool> {
+ protected:
+  static Timestamp Day(int day) {
+    return Timestamp{1'500'000'000'000'000} + std::chrono::days(day);
+  }
+  std::string NewPlace() const {
+    static int count = 0;
+    const std::string name = "imported" + std::to_string(++count);
+    return GetParam() ? support::SharedCluster().CreateDatabase(name).value()
+                      : directory->path() + "/" + name;
+  }
+
+  const std::unique_ptr<support::PrivateDirectory> directory =
+      support::PrivateDirectory::Make().value();
+  const std::string where = NewPlace();
+  const StateTable<int> limits{2, "limits", NumberIn, Duration::zero()};
+  const UniqueIndex<int> by_limit{limits, "by-limit", [](int limit) -> absl::StatusOr<Keys> {
+                                    if (limit == 13) {
+                                      return absl::InvalidArgumentError("unlucky");
+                                    }
+                                    return std::to_string(limit);
+                                  }};
+  const DerivedTable<int> total{kNotes, "total", [](std::string_view) { return "all"; }, AddNumber};
+  const std::vector<Stream> streams = {kAccounts, limits, by_limit, kNotes, total};
+};
+
+TEST_P(ImporterTest, TheStoreHasTheStatesAndPastsOfTheOriginalTimes) {
+  ASSERT_OK_AND_ASSIGN(auto importer, Importer::Open(where, streams));
+  ASSERT_OK(importer->Add(
+      {kAccounts.Append("a", "100"), limits.Put("a", "1"), limits.Put("b", "2")}, Day(1)));
+  ASSERT_OK(importer->Add({limits.Remove("missing")}, Day(1)));
+  ASSERT_OK(
+      importer->Add({limits.Put("a", "2"), limits.Put("b", "1"), kNotes.Append("5")}, Day(2)));
+  for (int i = 0; i < 10'000; ++i) {
+    ASSERT_OK(importer->Add({kAccounts.Append(i % 2 == 0 ? "a" : "b", "1")}, Day(3)));
+  }
+  ASSERT_OK(importer->Add({limits.Remove("a"), limits.Put("a", "3")}, Day(4)));
+  ASSERT_OK(importer->Commit());
+  EXPECT_THAT(importer->Add({}, Day(4)), StatusIs(StatusCode::kFailedPrecondition));
+  importer.reset();
+  EXPECT_THAT(Importer::Open(where, streams).status(), StatusIs(StatusCode::kAlreadyExists));
+
+  ASSERT_OK_AND_ASSIGN(const auto store, Store::Open(where, streams));
+  EXPECT_NE(store->Id().value(), "");
+  EXPECT_EQ(store->Read(kAccounts, "a").value(), 5100);
+  EXPECT_EQ(store->History(kAccounts, "a").value().size(), 5001U);
+  EXPECT_EQ(store->ReadAsOf(kAccounts, "a", Day(2)).value(), 100);
+  ASSERT_OK_AND_ASSIGN(const PastStore past, PastStore::Open(*store, Day(1)));
+  EXPECT_EQ(past.Query([&](const Reader& state) {
+                  return state.Get(limits, "b") + state.Get(total, "all");
+                })
+                .value(),
+            2);
+  EXPECT_THAT(Commit(*store, {limits.Put("c", "3")}), StatusIs(StatusCode::kAlreadyExists));
+  EXPECT_OK(Commit(*store, {kAccounts.Append("a", "1")}));
+}
+
+TEST_P(ImporterTest, ARefusedWriteIsNamedAndLeavesTheStoreEmpty) {
+  const struct {
+    Change change;
+    Timestamp time;
+    const char* cause;
+  } cases[] = {
+      {kAccounts.Append("a", "ten"), Day(2), "record 1 of accounts"},
+      {kNotes.Append("ten"), Day(2), "total"},
+      {limits.Put("b", "1"), Day(2), "unique index by-limit"},
+      {limits.Put("b", "13"), Day(2), "unlucky"},
+      {kAccounts.Append("", "1"), Day(2), "a key of accounts has 0 bytes"},
+      {EventLog(9, "undeclared").Append("1"), Day(2), "undeclared"},
+      {kAccounts.Append("a", "1"), Day(0), "sort the writes"},
+      {kAccounts.Append("a", "1"), SystemClock().Now() + std::chrono::hours(1), "after the start"},
+  };
+  for (const auto& [change, time, cause] : cases) {
+    ASSERT_OK_AND_ASSIGN(const auto importer, Importer::Open(where, streams));
+    ASSERT_OK(importer->Add({limits.Put("a", "1")}, Day(1)));
+    const absl::Status refusal = importer->Add({change}, time);
+    ASSERT_THAT(refusal.ToString(), testing::AllOf(HasSubstr(": write 2: "), HasSubstr(cause)));
+    EXPECT_EQ(importer->Commit(), refusal);
+  }
+  EXPECT_EQ(Store::Open(where, streams).value()->Read(limits, "a").value(), 0);
+}
+
+INSTANTIATE_TEST_SUITE_P(Backends, ImporterTest, testing::Bool(),
+                         [](const auto& of) { return of.param ? "Postgres" : "Directory"; });
+
+}  // namespace
+}  // namespace engine::inline libhalo
