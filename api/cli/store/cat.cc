@@ -13,13 +13,14 @@
 
 #include "api/cli/core/terminal.h"
 #include "api/cli/store/commands.h"
+#include "api/cli/store/follow.h"
+#include "api/cli/store/ordered_rows.h"
 #include "api/cli/store/print.h"
 #include "api/cli/store/row_printer.h"
 #include "api/cli/store/storage.h"
 #include "api/cli/store/stream_place.h"
 #include "api/common/json_path.h"
 #include "api/common/terminal_text.h"
-#include "engine/base/mutex.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 #include "projections/search/json_scan.h"
@@ -30,8 +31,6 @@ namespace {
 using engine::Deadline;
 using engine::Record;
 using engine::StreamSpec;
-
-constexpr engine::Duration kPause = std::chrono::milliseconds(500);
 
 struct NamedEnd {
   std::string stream;
@@ -110,7 +109,7 @@ absl::Status CatStoredStreams(engine::Journal& journal, RowPrinter& printer, Cat
   const auto print_page = [&](StreamPlace& place) -> absl::Status {
     ASSIGN_OR_RETURN(const StreamSpec spec, FindStream(journal.catalogue(), place.stream()));
     ASSIGN_OR_RETURN(const std::vector<Record> rows,
-                     journal.ReadStream(spec.id, place.next(), kRowsAtOnce, Deadline::Infinite()));
+                     ReadPageWithMetadata(journal, spec.id, place.next()));
     return place.TakePage(rows, [&](const Record& row) -> absl::Status {
       RETURN_IF_ERROR(CheckRow(row, spec.name));
       ASSIGN_OR_RETURN(const std::string line, printer.Line(row, spec.name));
@@ -119,36 +118,6 @@ absl::Status CatStoredStreams(engine::Journal& journal, RowPrinter& printer, Cat
     });
   };
   return places.Print(print_page, out);
-}
-
-void Pause() {
-  engine::Mutex mutex;
-  engine::CondVar never;
-  const auto end = Deadline::After(kPause);
-  engine::MutexLock lock(mutex);
-  while (never.WaitUntil(mutex, end)) {
-  }
-}
-
-// A data directory is opened anew after it was written to: what was opened shows one moment.
-absl::Status Follow(std::unique_ptr<engine::Engine> store, std::string mark, const CatFlags& flags,
-                    RowPrinter& printer, CatPlaces& places, std::ostream& out) {
-  while (places.WaitsForMore(out)) {
-    if (!flags.store.data_dir.empty()) {
-      store.reset();  // An open snapshot would keep the server's write-ahead log growing.
-    }
-    Pause();
-    if (!flags.store.data_dir.empty()) {
-      std::string now = WrittenMark(flags.store);
-      if (now == mark) {
-        continue;
-      }
-      mark = std::move(now);
-      ASSIGN_OR_RETURN(store, OpenStore(flags.store, Stores::kAny));
-    }
-    RETURN_IF_ERROR(CatStoredStreams(store->journal(), printer, places, out));
-  }
-  return absl::OkStatus();
 }
 
 // Returns the body as it came, so that records keep the order of their members and their numbers.
@@ -224,7 +193,7 @@ absl::Status CatServer(const RecordsFlags& flags, std::ostream& out) {
   }
   RETURN_IF_ERROR(CatServedStreams(flags, places, out));
   while (places.WaitsForMore(out)) {
-    Pause();
+    SleepFor(kFollowingPause);
     RETURN_IF_ERROR(CatServedStreams(flags, places, out));
   }
   return absl::OkStatus();
@@ -236,6 +205,9 @@ absl::Status PrintRecords(const RecordsFlags& flags, Format /*format*/, std::ost
   if (!flags.store.data_dir.empty() || !flags.store.database_url_file.empty()) {
     return JournalCat(flags, out);
   }
+  if (flags.in_order) {
+    return absl::InvalidArgumentError("--in-order needs --data-dir or --database-url-file");
+  }
   if (!HasServer(flags.server)) {
     return absl::InvalidArgumentError("name one of --data-dir, --database-url-file and --server");
   }
@@ -243,14 +215,19 @@ absl::Status PrintRecords(const RecordsFlags& flags, Format /*format*/, std::ost
 }
 
 absl::Status JournalCat(const CatFlags& flags, std::ostream& out) {
+  if (flags.in_order) {
+    return CatInOrder(flags, out);
+  }
   ASSIGN_OR_RETURN(CatPlaces places, CatPlaces::Make(flags));
-  // Taken before the store is opened: what is written in between is looked for once too often.
-  std::string mark = WrittenMark(flags.store);
-  ASSIGN_OR_RETURN(auto store, OpenStore(flags.store, Stores::kAny));
-  ASSIGN_OR_RETURN(RowPrinter printer, RowPrinter::Make(flags, store->journal().catalogue()));
-  RETURN_IF_ERROR(CatStoredStreams(store->journal(), printer, places, out));
-  RETURN_IF_ERROR(Follow(std::move(store), std::move(mark), flags, printer, places, out));
-  return printer.CheckAllFitted();
+  std::optional<RowPrinter> printer;
+  const auto print_news = [&](engine::Journal& journal) -> absl::Status {
+    if (!printer) {
+      ASSIGN_OR_RETURN(printer, RowPrinter::Make(flags, journal.catalogue()));
+    }
+    return CatStoredStreams(journal, *printer, places, out);
+  };
+  RETURN_IF_ERROR(FollowStore(flags.store, print_news, [&] { return places.WaitsForMore(out); }));
+  return printer->CheckAllFitted();
 }
 
 }  // namespace api::cli

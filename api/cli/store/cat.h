@@ -11,6 +11,9 @@ struct RecordsFlags : CatFlags {
   ServerFlags server = {};
 };
 
+// JournalCat calls this for `--in-order`.
+absl::Status CatInOrder(const CatFlags& flags, std::ostream& out);
+
 // Runs JournalCat if a store is named. Otherwise it prints the same lines from the server.
 absl::Status PrintRecords(const RecordsFlags& flags, Format format, std::ostream& out);
 

@@ -54,6 +54,8 @@ struct CatFlags {
   std::optional<std::string> schema = {};    // The .fbs file of a program's records.
   std::vector<std::string> root_types = {};  // Each is TYPE or STREAM=TYPE.
   std::vector<std::string> include_dirs = {};
+  // Merges the streams in the order of their writes. `from` is then a MergedCheckpoint.
+  bool in_order = false;
 };
 inline constexpr char kSchemaIsForPrograms[] =
     "--schema is for the store of a program that uses the library; the server's records need none";

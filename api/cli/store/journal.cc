@@ -12,8 +12,10 @@
 #include "api/cli/core/style.h"
 #include "api/cli/store/cat.h"
 #include "api/cli/store/commands.h"
+#include "api/cli/store/event_mirror.h"
 #include "api/cli/store/print.h"
 #include "api/cli/store/program_records.h"
+#include "api/cli/store/row_printer.h"
 #include "engine/backend/floor_proof.h"
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
@@ -201,14 +203,12 @@ void BindRecords(Command& command, bool is_tail) {
   AddFromFlag(command, flags.from);
   command.Add("--to", &flags.to, "last position");
   command.Add("--follow", &flags.follow, "wait for new records, up to --to if given");
-  command.Add("--schema", &flags.schema, "decode a program's records with this FlatBuffers schema",
-              {.value_name = "FILE"});
-  command.Add("--root-type", &flags.root_types,
-              "their table, instead of the schema's root_type; repeat it for each stream",
-              {.one_at_a_time = true, .value_name = "[STREAM=]TYPE", .needs = "--schema"});
-  command.Add("-I,--include-dir", &flags.include_dirs,
-              "also look for the schema's includes here; repeat it for each folder",
-              {.one_at_a_time = true, .value_name = "DIR", .needs = "--schema"});
+  if (!is_tail) {
+    command.Add("--in-order", &flags.in_order,
+                "merge the streams in the order of their writes, with a checkpoint for --from in "
+                "each line");
+  }
+  AddSchemaFlags(command, flags);
 }
 
 void AddJournalExport(Command& journal) {
@@ -299,6 +299,7 @@ void AddJournalCommands(Command& halo) {
                   "halo journal tail --data-dir ./halo-data --stream resources"),
               /*is_tail=*/true);
   AddJournalExport(journal);
+  AddJournalMirror(journal);
   AddJournalTrim(journal);
   Command& diff =
       journal.AddCommand("diff", "show the first difference between two journals, by stream",

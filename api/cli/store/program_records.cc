@@ -64,11 +64,17 @@ std::string ProgramRowJson(const engine::Record& row, const std::string& stream,
       row.key.empty() ? ""
                       : absl::StrFormat(R"(,%s,"previous":%d)",
                                         BytesMember("key", "key_hex", row.key), Raw(row.previous));
+  std::string metadata;
+  for (const auto& [name, value] : row.metadata.all()) {
+    metadata += (metadata.empty() ? R"("metadata":{)" : ",") + AsJsonString(name) + ":" +
+                AsJsonString(value);
+  }
+  metadata += metadata.empty() ? "" : "},";
   return absl::StrFormat(
       R"({"stream":%s,"position":%d,"tx":%d,"at":"%s"%s,"flags":%d,"checksum":"%s","digest":"%s",)"
-      "%s}",
+      "%s%s}",
       AsJsonString(stream), Raw(row.position), Raw(row.tx), engine::FormatTimestamp(row.at), key,
-      row.flags, engine::ToHex(row.checksum), engine::ToHex(Raw(row.digest)), members);
+      row.flags, engine::ToHex(row.checksum), engine::ToHex(Raw(row.digest)), metadata, members);
 }
 
 std::string TableCheck::Take(const engine::Record& row, engine::Position floor) {

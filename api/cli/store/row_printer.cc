@@ -11,6 +11,17 @@
 
 namespace api::cli {
 
+void AddSchemaFlags(Command& command, CatFlags& flags) {
+  command.Add("--schema", &flags.schema, "decode a program's records with this FlatBuffers schema",
+              {.value_name = "FILE"});
+  command.Add("--root-type", &flags.root_types,
+              "their table, instead of the schema's root_type; repeat it for each stream",
+              {.one_at_a_time = true, .value_name = "[STREAM=]TYPE", .needs = "--schema"});
+  command.Add("-I,--include-dir", &flags.include_dirs,
+              "also look for the schema's includes here; repeat it for each folder",
+              {.one_at_a_time = true, .value_name = "DIR", .needs = "--schema"});
+}
+
 absl::StatusOr<RowPrinter> RowPrinter::Make(const CatFlags& flags,
                                             const engine::Catalogue& catalogue) {
   RowPrinter printer(StoreLayout::Of(catalogue), flags.mask.words());

@@ -6,11 +6,15 @@
 #include <optional>
 #include <string>
 
+#include "api/cli/core/command.h"
 #include "api/cli/store/commands.h"
 #include "api/cli/store/record_schema.h"
 #include "api/cli/store/store_layout.h"
 
 namespace api::cli {
+
+// Adds --schema and the flags that go with it.
+void AddSchemaFlags(Command& command, CatFlags& flags);
 
 class RowPrinter {
  public:
@@ -21,6 +25,11 @@ class RowPrinter {
   // Fails with kDataLoss if a record of the server or of the library does not decode. A record that
   // does not fit the schema gets a line with its bytes and the member `error`.
   absl::StatusOr<std::string> Line(const engine::Record& row, const std::string& stream);
+
+  // Returns the schema's table for the stream's records, or an empty text.
+  std::string TypeOf(engine::StreamId stream) const {
+    return root_types_.contains(stream) ? root_types_.at(stream) : "";
+  }
 
   // Fails with kAborted if there was such a line.
   absl::Status CheckAllFitted() const;

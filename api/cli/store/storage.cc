@@ -22,6 +22,13 @@
 namespace api::cli {
 namespace {
 
+absl::StatusOr<engine::Catalogue> StreamsOfDirectory(const std::string& dir, Stores accepted) {
+  ASSIGN_OR_RETURN(engine::Catalogue stored, engine::file::ReadCatalogue(dir));
+  return StreamsToOpen(std::move(stored), accepted);
+}
+
+}  // namespace
+
 absl::StatusOr<engine::postgres::Options> DatabaseOptionsOf(const StorageFlags& flags) {
   engine::postgres::Options options;
   options.url = flags.database_url;
@@ -40,7 +47,6 @@ absl::StatusOr<engine::postgres::Options> DatabaseOptionsOf(const StorageFlags& 
   return options;
 }
 
-// Returns the streams to open a store with. A server's store may lack the newer ones.
 absl::StatusOr<engine::Catalogue> StreamsToOpen(engine::Catalogue stored, Stores accepted) {
   if (schemas::IsServerStore(stored)) {
     return schemas::Streams();
@@ -53,13 +59,6 @@ absl::StatusOr<engine::Catalogue> StreamsToOpen(engine::Catalogue stored, Stores
   }
   return stored;
 }
-
-absl::StatusOr<engine::Catalogue> StreamsOfDirectory(const std::string& dir, Stores accepted) {
-  ASSIGN_OR_RETURN(engine::Catalogue stored, engine::file::ReadCatalogue(dir));
-  return StreamsToOpen(std::move(stored), accepted);
-}
-
-}  // namespace
 
 absl::StatusOr<std::unique_ptr<engine::Engine>> OpenStore(const StorageFlags& flags,
                                                           Stores accepted) {

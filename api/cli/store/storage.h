@@ -12,12 +12,17 @@
 
 #include "api/cli/core/flags.h"
 #include "engine/backend/engine.h"
+#include "engine/postgres/options.h"
 #include "engine/state/view.h"
 
 namespace api::cli {
 
 // Whether a command also works on the store of a program that uses the library.
 enum class Stores { kServerOnly, kAny };
+
+absl::StatusOr<engine::postgres::Options> DatabaseOptionsOf(const StorageFlags& flags);
+// Returns the streams to open a store with. A server's store may lack the newer ones.
+absl::StatusOr<engine::Catalogue> StreamsToOpen(engine::Catalogue stored, Stores accepted);
 
 // Opens a program's store with the streams that it has, and adds none.
 //

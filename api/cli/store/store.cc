@@ -13,6 +13,7 @@
 #include "api/cli/core/report.h"
 #include "api/cli/core/terminal.h"
 #include "api/cli/store/commands.h"
+#include "api/cli/store/follow.h"
 #include "api/cli/store/print.h"
 #include "api/cli/store/store_layout.h"
 #include "api/common/json_path.h"
@@ -109,21 +110,13 @@ class LiveReplicaCheck {
     constexpr int kChecks = 20;
     RETURN_IF_ERROR(Check());
     for (int i = 0; i < kChecks && !first_.empty(); ++i) {
-      Pause(engine::Deadline::After(std::chrono::milliseconds(250)));
+      SleepFor(std::chrono::milliseconds(250));
       RETURN_IF_ERROR(Check());
     }
     return absl::OkStatus();
   }
 
  private:
-  static void Pause(engine::Deadline until) {
-    engine::Mutex mutex;
-    engine::CondVar never;
-    const engine::MutexLock lock(mutex);
-    while (never.WaitUntil(mutex, until)) {
-    }
-  }
-
   engine::Presence& presence_;
   const std::string consequence_;
   const engine::Replica self_{
@@ -198,7 +191,8 @@ absl::Status RemoveCopiedSnapshots(const std::string& data_dir) {
                : absl::OkStatus();
 }
 
-absl::Status DetachStore(const DetachFlags& flags, Format format, std::ostream& out) {
+// Returns the former id and the new one.
+absl::StatusOr<JsonValue> Detach(const DetachFlags& flags) {
   ASSIGN_OR_RETURN(const auto opened, OpenRestoredStore(flags.store, Stores::kAny));
   engine::Engine& engine = *opened;
   RETURN_IF_ERROR(CheckCanHaveId(engine.journal()));
@@ -218,13 +212,21 @@ absl::Status DetachStore(const DetachFlags& flags, Format format, std::ostream& 
     RETURN_IF_ERROR(RemoveCopiedSnapshots(flags.store.data_dir));
   }
   ASSIGN_OR_RETURN(const engine::Branch branch, ReadNewestBranch(engine.journal()));
-  return PrintResult(JsonValue(JsonObject{{"id", branch.store_id}, {"formerId", former.store_id}}),
-                     format, out, [](const JsonValue& result, std::ostream& text) {
-                       text << "detached; the store's id is now " << Cell(result, "id") << "\n";
-                     });
+  return JsonObject{{"id", branch.store_id}, {"formerId", former.store_id}};
+}
+
+absl::Status DetachStore(const DetachFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const JsonValue ids, Detach(flags));
+  return PrintResult(ids, format, out, [](const JsonValue& result, std::ostream& text) {
+    text << "detached; the store's id is now " << Cell(result, "id") << "\n";
+  });
 }
 
 }  // namespace
+
+absl::Status DetachCopy(const StorageFlags& copy) {
+  return Detach({copy, "halo store copy", /*is_confirmed=*/true}).status();
+}
 
 absl::StatusOr<std::unique_ptr<engine::Engine>> OpenRestoredStore(const StorageFlags& flags,
                                                                   Stores accepted) {
@@ -269,8 +271,8 @@ absl::StatusOr<engine::Branch> ReadNewestBranch(engine::Journal& journal) {
 }
 
 void AddStoreCommands(Command& halo) {
-  Command& store =
-      halo.AddCommand("store", "show a store's id, or give a copy its own", "halo store id");
+  Command& store = halo.AddCommand("store", "copy a store, show its id, or give a copy its own",
+                                   "halo store id");
   Command& id = store.AddCommand("id", "print the store's id", "halo store id");
   auto& source = id.Bind(PrintStoreId);
   AddServerOrStoreFlags(id, source, source.server);
@@ -280,6 +282,7 @@ void AddStoreCommands(Command& halo) {
   AddStorageFlags(detach, flags.store);
   detach.Add("--reason", &flags.reason, "why; the audit keeps it");
   detach.Add("-y,--yes", &flags.is_confirmed, "do not ask");
+  AddCopyCommands(store);
 }
 
 }  // namespace api::cli

@@ -29,6 +29,12 @@ absl::Status CheckNoReplicaRuns(engine::Engine& engine, const std::string& conse
 // Returns the account that runs this command, for the audit.
 std::string NameOfLocalUser();
 
+// Works as `halo store detach --yes`.
+absl::Status DetachCopy(const StorageFlags& copy);
+
+// Adds `copy` and `reclaim`.
+void AddCopyCommands(Command& store);
+
 // Adds `confirm` and `waive`.
 void AddRecoverOrders(Command& recover, ServerFlags& server);
 

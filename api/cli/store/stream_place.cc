@@ -6,6 +6,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/core/terminal.h"
+#include "api/cli/store/ordered_rows.h"
 #include "engine/backend/journal.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
@@ -44,9 +45,8 @@ absl::Status RecordRange::CheckBeginsBy(engine::Position end) const {
 }
 
 engine::Checkpoint EndOfStream(std::span<const engine::StreamTail> tails, engine::StreamId stream) {
-  const auto tail = std::ranges::find(tails, stream, &engine::StreamTail::stream);
-  return tail == tails.end() ? engine::Checkpoint()
-                             : engine::Checkpoint(tail->position, tail->digest);
+  const engine::StreamTail tail = TailOf(tails, stream);
+  return {tail.position, tail.digest};
 }
 
 absl::Status StreamPlace::TakeEnd(engine::Checkpoint end) {

@@ -4,6 +4,8 @@
 // `shop WHERE` answers each line of its input, and then prints `done`:
 //   fill          writes events, states, an audit entry and a job's checkpoint, and compacts
 //   order HEX     appends these bytes to `orders`
+//   person K HEX  puts these bytes into `people` under the key K, or without any removes the key
+//   purge         purges `people`
 //   show          prints the state
 // `shop DIRECTORY STREAM KEY PREVIOUS FLAGS PAYLOAD` appends a row that no Store would write.
 
@@ -29,10 +31,12 @@ const engine::EventTable<int> kOrders(101, "orders", CountEvent);
 const engine::StateTable<std::string> kPeople(102, "people", TextOf, milliseconds(1));
 const engine::EventTable<int> kMails(103, "mails", CountEvent);
 
-absl::Status Commit(engine::Store& store, const engine::Changes& changes) {
+absl::Status Commit(engine::Store& store, const engine::Changes& changes,
+                    const engine::Metadata& metadata = {}) {
   return store
-      .Write([&](const engine::Reader& /*state*/) { return changes; },
-             {.audit = engine::AuditDraft{.actor = "clerk", .action = "sell"}})
+      .Write(
+          [&](const engine::Reader& /*state*/) { return changes; },
+          {.audit = engine::AuditDraft{.actor = "clerk", .action = "sell"}, .metadata = metadata})
       .status();
 }
 
@@ -78,14 +82,22 @@ absl::Status Show(engine::Store& store) {
 }
 
 absl::Status Serve(const std::string& where) {
-  ASSIGN_OR_RETURN(const auto store,
-                   engine::Store::Open(where, {kOrders, kPeople, kMails},
-                                       {.compaction_interval = milliseconds(50),
-                                        .confirmed_time = engine::SystemClock().Now()}));
+  ASSIGN_OR_RETURN(
+      const auto store,
+      engine::Store::Open(where, {kOrders, kPeople, kMails, engine::Store::MetadataLog()},
+                          {.compaction_interval = milliseconds(50),
+                           .confirmed_time = engine::SystemClock().Now()}));
   for (std::string line; std::getline(std::cin, line);) {
     if (line.starts_with("order ")) {
       const std::string bytes = engine::FromHex(line.substr(6)).value_or("");
       RETURN_IF_ERROR(Commit(*store, {kOrders.Append("o-2", bytes)}));
+    } else if (line.starts_with("person ")) {
+      const std::string key = line.substr(7, 1);
+      const std::string bytes = engine::FromHex(line.substr(9)).value_or("");
+      const engine::Change change = bytes.empty() ? kPeople.Remove(key) : kPeople.Put(key, bytes);
+      RETURN_IF_ERROR(Commit(*store, {kOrders.Append("o-3", key), change}, {{"person", key}}));
+    } else if (line == "purge") {
+      RETURN_IF_ERROR(store->Purge(kPeople));
     } else {
       RETURN_IF_ERROR(line == "fill" ? Fill(*store) : Show(*store));
     }

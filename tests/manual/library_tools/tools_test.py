@@ -36,7 +36,8 @@ class SoundStoreTest(StoreCase):
     def test_each_tool_reads_the_store_and_changes_nothing(self):
         for store in self.filled_stores():
             before = store.contents()
-            self.assertEqual(stream_names(store), ["orders", "people", "mails", *OWN_STREAMS])
+            self.assertEqual(stream_names(store), ["orders", "people", "mails", *OWN_STREAMS,
+                                                   "halo-metadata"])
             self.assert_sound(store)
             self.assertIn("audit verified: 5 entries",
                           output("halo", "audit", "verify", *store.flags))
@@ -92,7 +93,8 @@ class SoundStoreTest(StoreCase):
             output("halo", "store", "detach", *store.flags, "--yes")
             self.assertNotEqual(output("halo", "store", "id", *store.flags), former)
             self.assertEqual(records(store, "halo-audit")[-1]["record"]["action"], "store.detach")
-            self.assertEqual(stream_names(store), ["orders", "people", "mails", *OWN_STREAMS])
+            self.assertEqual(stream_names(store), ["orders", "people", "mails", *OWN_STREAMS,
+                                                   "halo-metadata"])
             self.assertEqual(output("shop", store.where, text="show\norder 00\n"), state + "done\n")
             self.assert_sound(store)
             self.assert_fails("but --expect-store is", "halo", "doctor", *store.flags,
