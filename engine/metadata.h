@@ -27,8 +27,8 @@ class Metadata {
     return found == all().end() ? std::string_view() : found->second;
   }
   const Values& all() const {
-    static const auto* const kNone = new Values();
-    return values_ == nullptr ? *kNone : *values_;
+    static const auto* const none = new Values();
+    return values_ == nullptr ? *none : *values_;
   }
 
  private:

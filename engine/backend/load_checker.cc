@@ -12,9 +12,9 @@
 namespace engine::inline libhalo {
 
 const LoadChecker::Passed& LoadChecker::Of(StreamId stream) const {
-  static const Passed kNothing;
+  static const Passed nothing;
   const auto found = streams_.find(stream);
-  return found == streams_.end() ? kNothing : found->second;
+  return found == streams_.end() ? nothing : found->second;
 }
 
 absl::Status LoadChecker::SetFloor(StreamId stream, const Floor& floor) {

@@ -153,7 +153,8 @@ class StoreImporter final : public Importer {
     for (const Change& change : changes) {
       RETURN_IF_ERROR(declared_.CheckHasRecords(change.stream));
       RETURN_IF_ERROR(CheckChange(change));
-      if ((bytes += RowCost(change.key.size(), change.payload.size())) > kMaxTransactionBytes) {
+      bytes += RowCost(change.key.size(), change.payload.size());
+      if (bytes > kMaxTransactionBytes) {
         return absl::InvalidArgumentError(
             absl::StrFormat("its records exceed %d bytes", kMaxTransactionBytes));
       }

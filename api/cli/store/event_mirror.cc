@@ -224,7 +224,7 @@ absl::Status MirrorEvents(const EventMirrorFlags& flags, Format /*format*/, std:
     return absl::OkStatus();
   };
   while (true) {
-    const absl::Status status = FollowStore(flags.store, catch_up, [&] { return !flags.once; });
+    absl::Status status = FollowStore(flags.store, catch_up, [&] { return !flags.once; });
     if (status.ok()) {
       return mirror.CheckAllFitted();
     }

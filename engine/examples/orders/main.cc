@@ -4,6 +4,7 @@
 #include <iostream>
 
 #include <boost/asio/signal_set.hpp>
+#include <boost/asio/thread_pool.hpp>
 #include <boost/asio/use_future.hpp>
 #include <boost/json/src.hpp>
 #include <engine/beast.h>

@@ -129,7 +129,7 @@ class DueRows final : public RetriedWork {
       if (due == nullptr || TimeOfDueKey(row.time) > state.now()) {
         continue;
       }
-      const absl::Status decided = state.Decide([&] { return decide_(state, row.key, due); });
+      absl::Status decided = state.Decide([&] { return decide_(state, row.key, due); });
       if (IsLocalFault(decided)) {
         return decided;
       }

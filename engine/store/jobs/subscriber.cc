@@ -209,7 +209,7 @@ class Subscriber final : public RetriedWork {
     const Deadline until = Deadline::After(kJobWriteTime);
     std::size_t count = 0;
     for (const Record& event : events) {
-      const absl::Status status =
+      absl::Status status =
           state.Decide([&] { return function_.react(state, event); },
                        kCheckpointBytes * stored_.streams.size(), MetadataOfReaction(event));
       if (IsLocalFault(status)) {

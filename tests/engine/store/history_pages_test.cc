@@ -39,7 +39,8 @@ TEST(HistoryPagesTest, AnyPagesAddUpToTheRecordsOfTheirTimes) {
       is_full = records.size() == page.limit;
       page.after = is_full ? Checkpoint::After(records.back()) : Checkpoint();
     }
-    std::vector<int> expected(std::max(0, until - since) * kEventsOfSecond);
+    const int count = std::max(0, until - since) * kEventsOfSecond;
+    std::vector<int> expected(count);
     std::iota(expected.begin(), expected.end(), since * kEventsOfSecond);
     std::ranges::reverse(expected.begin(), page.descending ? expected.end() : expected.begin());
     ASSERT_EQ(found, expected) << since << " " << until << " " << page.limit;
