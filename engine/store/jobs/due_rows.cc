@@ -12,6 +12,7 @@ namespace engine::inline libhalo {
 namespace {
 
 constexpr std::size_t kDueRowsOfWrite = 100;
+constexpr Duration kLongestDueWait = kJobErrorLifetime / 4;  // A shared error expires.
 constexpr std::uint64_t kSignOfTime = std::uint64_t{1} << 63;
 
 struct DueRow {
@@ -50,7 +51,7 @@ class DueRows final : public RetriedWork {
     std::erase_if(failed_, [&](const auto& row) { return StateOf(seen, row.first) == nullptr; });
     const Timestamp now = core().Now();
     std::vector<DueRow> due;
-    Timestamp next = now + kJobErrorLifetime / 4;  // A shared error expires.
+    Timestamp next = now + kLongestDueWait;
     const auto take = [&](std::string_view time, std::string_view key, const void* /*state*/) {
       if (TimeOfDueKey(time) > now) {
         next = std::min(next, TimeOfDueKey(time));
@@ -73,10 +74,12 @@ class DueRows final : public RetriedWork {
     const auto has_work = [this, next, end = view.Find(index_.id())->digest](const View& later) {
       return later.Find(index_.id())->digest != end || core().Now() >= next;
     };
-    return JobWait{
-        std::min<Duration>(std::chrono::microseconds(next.micros - now.micros), retry.Remaining()),
-        has_work,
-        {*index_.definition().source}};
+    // A test's clock may stand still just before a row's time.
+    const bool is_real =
+        core().options().clock == nullptr || core().options().clock == &SystemClock();
+    const Duration left =
+        is_real ? std::chrono::microseconds(next.micros - now.micros) : kLongestDueWait;
+    return JobWait{std::min(left, retry.Remaining()), has_work, {*index_.definition().source}};
   }
 
   // Adds the rows whose pauses have ended first, and returns when the first pause ends.
