@@ -5,7 +5,7 @@ import pathlib
 import sys
 import unittest
 
-from reader import ROOT, page
+from reader import ROOT, fenced, page
 
 sys.path.append(str(ROOT / "tools/reference"))
 import generate  # noqa: E402
@@ -22,3 +22,12 @@ class GeneratedFilesTest(unittest.TestCase):
         self.assertIn("--grace-period", page("reference/commands.md"))
         self.assertIn("--from-data-dir", page("reference/flags.md"))
         self.assertIn("| `HYPERFLEET-CNF-002` | 412 |", page("reference/errors.md"))
+
+    def test_the_librarys_reference_has_the_public_declarations_without_their_bodies(self):
+        reference = page("reference/library.md")
+        for shown in ("## store.h", "## postgres/options.h", "  void Stop();\n",
+                      "  Change Remove(std::string key) const;\n", "  kProven,\n"):
+            self.assertIn(shown, reference)
+        self.assertNotRegex(reference, r"private:|protected:|[Pp]rivate to Halo|(?m:^ +return )")
+        for _, code in fenced(reference):
+            self.assertEqual(code.count("{"), code.count("}"), code)

@@ -9,6 +9,7 @@ import sys
 
 import commands
 import errors
+import library
 import metrics
 import openapi
 import permissions
@@ -24,6 +25,7 @@ def files(programs: pathlib.Path) -> dict[pathlib.Path, str]:
         "commands.md": commands.commands_page(halo),
         "errors.md": errors.page(documents["resources.json"]),
         "flags.md": commands.flags_page(server, programs / "halo-shadow"),
+        "library.md": library.page(ROOT),
         "metrics.md": metrics.page(ROOT),
         "permissions.md": permissions.page(server),
         "policy-reference.md": subprocess.check_output([halo, "policy", "reference"], text=True),
