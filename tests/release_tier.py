@@ -1,7 +1,8 @@
 """Runs what must pass before a release, part by part.
 
-A part that has passed on this commit does not run again, so the same command resumes. Each run of a
-part has a folder of logs in build/release-tier, which also stays if the part is stopped.
+A part's pass also holds for later commits, so the same command resumes. A part that is named runs
+again, unless it has passed on this very commit. Each run of a part has a folder of logs in
+build/release-tier, which also stays if the part is stopped.
 """
 
 import argparse
@@ -74,9 +75,12 @@ def require_unchanged(commit: str) -> None:
         sys.exit("dev: the commit changed during the run, so this part does not count")
 
 
-def has_passed(part: str, commit: str) -> bool:
+def passed_at(part: str) -> str:
+    """Returns the commit of the part's pass, if that is this one or one since the last release."""
     record = STATE / f"{part}.passed"
-    return record.exists() and record.read_text() == commit
+    commit = record.read_text() if record.exists() else ""
+    since_release = git("rev-list", "HEAD", "--not", "--tags=v*").split()
+    return commit if commit in (git("rev-parse", "HEAD"), *since_release) else ""
 
 
 def stop(dev: subprocess.Popen[bytes]) -> None:
@@ -109,10 +113,12 @@ def call_dev(arguments: str, log: pathlib.Path) -> bool:
     return dev.returncode == 0
 
 
-def run(part: str, commit: str) -> bool:
-    if has_passed(part, commit):
-        print(f"== {part} passed earlier on this commit")
+def run(part: str, commit: str, is_named: bool) -> bool:
+    earlier = passed_at(part)
+    if earlier == commit or earlier and not is_named:
+        print(f"== {part} passed at {earlier[:8]}")
         return True
+    (STATE / f"{part}.passed").unlink(missing_ok=True)
     logs = tempfile.mkdtemp(prefix=time.strftime(f"{part}.%Y%m%d-%H%M%S."), dir=STATE)
     log = pathlib.Path(logs, "part.log")
     print(f"== {part} runs `./dev {PARTS[part]}`; its logs are in {logs}", flush=True)
@@ -147,8 +153,8 @@ def main() -> int:
     if options.list:
         signal.signal(signal.SIGPIPE, signal.SIG_DFL)
         for part in parts:
-            state = "passed" if has_passed(part, commit) else "to run"
-            print(f"{part:<{WIDTH}} {state:<7} ./dev {PARTS[part]}")
+            state = f"passed at {earlier[:8]}" if (earlier := passed_at(part)) else "to run"
+            print(f"{part:<{WIDTH}} {state:<18} ./dev {PARTS[part]}")
         return 0
     require_unchanged(commit)
     STATE.mkdir(parents=True, exist_ok=True)
@@ -156,11 +162,11 @@ def main() -> int:
         fcntl.flock(os.open(STATE, os.O_RDONLY), fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
         sys.exit("dev: the release tier already runs in this clone")
-    results = [run(part, commit) for part in parts]
+    results = [run(part, commit, bool(options.parts)) for part in parts]
     if failed := [part for part, passed in zip(parts, results) if not passed]:
         print(f"\nfailed parts: {', '.join(failed)}")
-    if left := [part for part in PARTS if not has_passed(part, commit)]:
-        print(f"\nnot yet passed on this commit: {', '.join(left)}")
+    if left := [part for part in PARTS if not passed_at(part)]:
+        print(f"\nnot yet passed: {', '.join(left)}")
     print(f"{results.count(True)} passed, {results.count(False)} failed")
     return 0 if all(results) else 1
 

@@ -76,9 +76,36 @@ class ReleaseTierTest(RepositoryTestCase):
 
     def test_named_part_runs_alone_and_again_on_a_new_commit(self):
         self.assertEqual(self.run_tier("soak"), ["soak"])
-        self.assertIn("not yet passed on this commit: all-1, all-2", self.output)
+        self.assertIn("not yet passed: all-1, all-2", self.output)
         self.commit()
         self.assertEqual(self.run_tier("soak"), ["soak"])
+
+    def head(self):
+        return subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=self.tree, text=True)[:8]
+
+    def test_pass_holds_for_later_commits_and_names_its_own(self):
+        self.run_tier()
+        passed = self.head()
+        self.commit()
+        self.assertEqual(self.run_tier(), [])
+        self.assertIn(f"== soak passed at {passed}", self.output)
+        self.run_tier("--list")
+        self.assertRegex(self.output, f"soak +passed at {passed}")
+
+    def test_failure_on_a_later_commit_voids_the_pass(self):
+        self.run_tier()
+        self.commit()
+        self.run_tier("soak", part="false", code=1)
+        self.assertEqual(self.run_tier(), ["soak"])
+
+    def test_pass_holds_neither_for_an_earlier_commit_nor_for_the_next_release(self):
+        self.commit()
+        self.run_tier()
+        self.git("reset", "-q", "--hard", "HEAD~")
+        self.assertEqual(self.run_tier(), list(PARTS.values()))
+        self.git("tag", "v1.0.0")
+        self.commit()
+        self.assertEqual(self.run_tier(), list(PARTS.values()))
 
     def test_unknown_part_and_uncommitted_changes_run_nothing(self):
         self.assertEqual(self.run_tier("soak", "saok", code=2), [])
