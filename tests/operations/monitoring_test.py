@@ -86,7 +86,6 @@ CASES = {
     "HaloAuditExportStalled": ([{LAG % "a": ONE, SENT % "a": "0+1x74 74x15", SENT % "b": RISING}],
                                [{LAG % "a": ONE, SENT % "a": RISING},
                                 {LAG % "a": ZERO, SENT % "a": ONE}]),
-    "HaloAuditRotationFailing": one("halo_server_audit_rotate_errors_total", [once(50)], [ZERO]),
     "HaloPolicyRefused": one("halo_server_policy_refused_total", [once(10)], [once(20)]),
     "HaloControllerStalled": ([{TICKS: once(21), LEADER % "a": ONE}],
                               [{TICKS: once(18), LEADER % "a": ONE}, {TICKS: ZERO}]),

@@ -224,14 +224,6 @@ groups:
         annotations:
           summary: 'Audit entries wait for the sink {{ $labels.sink }}, which takes none.'
           runbook_url: docs/operations.md#haloauditexportstalled
-      - alert: HaloAuditRotationFailing
-        expr: 'increase(halo_server_audit_rotate_errors_total{job=~".+"}[1h]) > 0'
-        for: 0m
-        labels:
-          severity: warning
-        annotations:
-          summary: '{{ $labels.instance }} could not rotate its audit file.'
-          runbook_url: docs/operations.md#haloauditrotationfailing
       - alert: HaloPolicyRefused
         expr: 'increase(halo_server_policy_refused_total{job=~".+"}[15m]) > 0'
         for: 0m
