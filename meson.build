@@ -86,7 +86,7 @@ subdir('tools/precompiled')
 subdir('migrations')
 subdir('engine')
 # Another project gets the engine alone and needs none of the libraries below
-# (docs/library/embedding.md).
+# (docs/library/building.md).
 if meson.is_subproject()
   subdir_done()
 endif

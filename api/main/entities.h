@@ -1,5 +1,5 @@
-// The kinds of resources in a configuration file: the list `entities`. docs/resources.md has its
-// keys.
+// The kinds of resources in a configuration file: the list `entities`. Its keys are in
+// docs/fleet/configured-kinds.md.
 //
 // Pure; never blocks.
 

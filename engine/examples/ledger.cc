@@ -27,19 +27,19 @@ void Print(const char* label, const std::vector<engine::Record>& events) {
 }
 
 absl::Status Run(const std::string& where) {
-  ASSIGN_OR_RETURN(const auto store, engine::Store::Open(where, {kAccounts}));
+  HALO_ASSIGN_OR_RETURN(const auto store, engine::Store::Open(where, {kAccounts}));
   engine::Subscription subscription = store->Subscribe(kAccounts);
 
-  RETURN_IF_ERROR(Book(*store, "checking", 100));
-  RETURN_IF_ERROR(Book(*store, "savings", 50));
-  RETURN_IF_ERROR(Book(*store, "checking", -30));
-  ASSIGN_OR_RETURN(const std::int64_t balance, store->Read(kAccounts, "checking"));
+  HALO_RETURN_IF_ERROR(Book(*store, "checking", 100));
+  HALO_RETURN_IF_ERROR(Book(*store, "savings", 50));
+  HALO_RETURN_IF_ERROR(Book(*store, "checking", -30));
+  HALO_ASSIGN_OR_RETURN(const std::int64_t balance, store->Read(kAccounts, "checking"));
   std::cout << "balance: " << balance << "\n";
   std::cout << "overdraft: " << Book(*store, "checking", -balance - 1) << "\n";
 
-  ASSIGN_OR_RETURN(const auto history, store->History(kAccounts, "checking"));
+  HALO_ASSIGN_OR_RETURN(const auto history, store->History(kAccounts, "checking"));
   Print("history", history);
-  ASSIGN_OR_RETURN(const auto events, subscription.Next());
+  HALO_ASSIGN_OR_RETURN(const auto events, subscription.Next());
   Print("subscription", events);
   return absl::OkStatus();
 }

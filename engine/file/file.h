@@ -1,4 +1,4 @@
-// Backs up a data directory (docs/library/embedding.md).
+// Backs up a data directory (docs/library/running.md).
 
 #pragma once
 

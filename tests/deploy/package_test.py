@@ -95,7 +95,8 @@ class PackageTest(PackageCase):
         self.install(package().with_name(package().name.replace("halo", "libhalo-engine-dev")))
         self.inside("apt-get", "install", "-y", "--no-install-recommends", "g++", "cmake", "make")
         docs = self.root / "usr/share/doc/libhalo-engine-dev"
-        page = (docs / "library/embedding.md").read_text()
+        page = "".join((docs / f"library/{name}.md").read_text()
+                       for name in ("embedding", "building"))
         blocks = dict(re.findall(r"^```(\w+)\n(.*?)^```", page, re.MULTILINE | re.DOTALL))
         shutil.copy(docs / "examples/ledger.cc", self.root)
         self.inside("sh", "-ec", blocks["sh"])

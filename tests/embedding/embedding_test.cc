@@ -15,7 +15,8 @@ namespace {
 TEST_F(EmbeddingTest, InstalledHeadersAreTheListedOnesAndEachCompilesAlone) {
   Install();
   EXPECT_EQ(Shell(R"sh(find root/include -name '*.h' | sed 's,.*/halo/engine/,,' | sort)sh"),
-            Shell(R"sh(sed '1,/^## Public headers/d' "$page" | grep -oP '[\w/]+\.h\b' | sort)sh"));
+            Shell(R"sh(sed '1,/^## Public headers/d' "$building" | grep -oP '[\w/]+\.h\b' |
+                         sort)sh"));
   Shell(R"sh(
     diff <(cd "$SOURCE/engine" && ls *.h) <(cd root/include/halo/engine && ls *.h)
     for header in $(find root/include -name '*.h' | sed 's,.*/halo/,,'); do
@@ -38,30 +39,6 @@ TEST_F(EmbeddingTest, ProgramBuildsWithPkgConfigFromAMovedPrefix) {
   Install();
   Shell(R"sh(cp "$(find root -name ledger.cc)" .; block sh | sh -e)sh");
   ExpectRunsOnBothStores("./ledger");
-}
-
-// Each later block of C++ gets its own scope in the example's Run, after the store has opened. A
-// block with a template or a coroutine follows the example instead. Two pages have their own tests.
-TEST_F(EmbeddingTest, FragmentsOfThePagesCompile) {
-  Install();
-  Shell(R"sh(
-    mapfile -t pages < <(ls "$SOURCE"/docs/library/*.md | grep -vE "/(embedding|on-disk|orders).md")
-    awk '/^```$/ && inside {
-           if (text ~ /\n(template|boost::asio::awaitable)/) print text >"global"
-           else print "{" text "}"
-           inside = 0
-         }
-         inside { text = text $0 "\n" }
-         /^```cpp$/ && blocks++ { text = "\n#line " FNR + 1 " \"" FILENAME "\"\n"; inside = 1 }
-        ' "$page" "${pages[@]}" >fragments
-    page=$SOURCE/docs/library/flatbuffers.md block fbs >payments.fbs
-    flatc --cpp --gen-object-api payments.fbs
-    printf '#include "%s"\n' csignal latch thread utility \
-      engine/{asio,flat,importer,matchers,past}.h payments_generated.h >fragments.cc
-    block cpp | sed '/Store::Open/r fragments' | cat - global >>fragments.cc
-    grep -q '^#line.*library/' fragments.cc
-    g++ -std=c++20 -fsyntax-only fragments.cc $(pkg-config --cflags halo-engine)
-  )sh");
 }
 
 TEST_F(EmbeddingTest, ProgramKeepsItsOwnStatusMacros) {

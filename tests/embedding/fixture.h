@@ -1,4 +1,4 @@
-// This fixture follows docs/library/embedding.md in a directory outside the checkout.
+// This fixture follows the pages of docs/library in a directory outside the checkout.
 
 #pragma once
 
@@ -18,6 +18,7 @@ namespace embedding {
 inline constexpr char kShellPrelude[] = R"sh(
   set -euo pipefail
   page=$SOURCE/docs/library/embedding.md
+  building=$SOURCE/docs/library/building.md
   export PKG_CONFIG_PATH=$(find "$PWD" -name halo-engine.pc -printf %h:)${PKG_CONFIG_PATH:-}
   block() { sed -n '/^```'"$1"'$/,${/^```$/q;/^```/!p}' "$page"; }
 )sh";
@@ -59,9 +60,9 @@ class EmbeddingTest : public testing::Test {
       git -C halo add .
       git -C halo -c user.name=Ada -c user.email=ada@example.com commit -qm Engine
       mkdir subprojects
-      block ini | sed "s,^url = .*,url = file://$PWD/halo," >subprojects/halo.wrap
+      page=$building block ini | sed "s,^url = .*,url = file://$PWD/halo," >subprojects/halo.wrap
       block cpp >ledger.cc
-      block meson >meson.build
+      page=$building block meson >meson.build
       echo "shared_library('whole', dependencies: dependency('halo-engine').as_link_whole())" \
         >>meson.build
       meson setup build --force-fallback-for=halo-engine -Ddebug=false

@@ -65,8 +65,8 @@ foreach name, part : {
     depends: part['depends'])
 endforeach
 
-test('orders_page', python,
-  args: [files('../run_unittest.py'), meson.current_source_dir() / 'orders_page'],
+test('library_pages', python,
+  args: [files('../run_unittest.py'), meson.current_source_dir() / 'pages'],
   env: {'HALO_TEST_PROGRAMS': halo.full_path(), 'BUILD': meson.project_build_root()},
   depends: [halo, halo_engine_lib, disk_libs], protocol: 'gtest', suite: ['e2e', 'library'],
-  is_parallel: false, timeout: 300)
+  is_parallel: false, timeout: 600)

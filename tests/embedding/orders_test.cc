@@ -1,4 +1,4 @@
-// These tests run engine/examples/orders as processes. orders_page/ follows its page.
+// These tests run engine/examples/orders as processes. pages/ follows its page.
 
 #include <array>
 #include <atomic>

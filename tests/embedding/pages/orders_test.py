@@ -8,6 +8,8 @@ import sys
 import textwrap
 import unittest
 
+from installed import install
+
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "manual"))
 from reader import ROOT, Reader, Step, fenced, page, steps  # noqa: E402
 
@@ -22,9 +24,7 @@ def without_indents(code: str) -> str:
 class OrdersPageTest(unittest.TestCase):
     def test_the_service_builds_with_cmake_and_answers_as_the_page_shows(self):
         reader = Reader(self.enterContext(contextlib.ExitStack()))
-        subprocess.run(["meson", "install", "-C", os.environ["BUILD"], "--no-rebuild", "--quiet",
-                        "--tags", "devel", "--destdir", reader.home / "staged"], check=True)
-        prefix = next((reader.home / "staged").rglob("include")).parent
+        prefix = install(reader.home)
         build, *others = (Step(*map(textwrap.dedent, step))
                           for step in steps(PAGE))
         # The reader's shell would not wait for the compiler on a busy machine.
