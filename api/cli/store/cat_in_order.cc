@@ -14,6 +14,9 @@
 namespace api::cli {
 namespace {
 
+// The checkpoint of a line from which no reader can go on.
+constexpr char kPartialCheckpoint[] = "partial";
+
 // Chooses the streams of `--in-order`. By default those are a program's streams of events, because
 // a purge would make the reader begin again, and a table of persons' keys must not spread.
 class OrderedStreams {
@@ -23,6 +26,11 @@ class OrderedStreams {
     if (flags.to) {
       return absl::InvalidArgumentError(
           "--to is a position in one stream, so --in-order does not take it");
+    }
+    if (flags.from == kPartialCheckpoint) {
+      return absl::OutOfRangeError(
+          "the reader has stopped among the compacted records of a table; begin again from the "
+          "start");
     }
     OrderedStreams made;
     ASSIGN_OR_RETURN(const auto after,
@@ -88,7 +96,9 @@ absl::Status CatInOrder(const CatFlags& flags, std::ostream& out) {
     const auto print = [&](const engine::Record& row) -> absl::StatusOr<bool> {
       ASSIGN_OR_RETURN(std::string line,
                        printer->Line(row, NameOf(journal.catalogue(), row.stream)));
-      line.insert(1, R"("checkpoint":")" + rows->checkpoint().ToString() + R"(",)");
+      const std::string checkpoint =
+          rows->is_below_a_floor() ? kPartialCheckpoint : rows->checkpoint().ToString();
+      line.insert(1, R"("checkpoint":")" + checkpoint + R"(",)");
       return (out << PrintableJson(line) << "\n").good();
     };
     const absl::Status printed = rows->Read(journal, tails, print).status();

@@ -53,6 +53,12 @@ void OrderedRows::Add(engine::StreamSpec stream, engine::Checkpoint after,
   std::ranges::sort(feeds_, {}, [](const Feed& feed) { return feed.stream.id; });
 }
 
+bool OrderedRows::is_below_a_floor() const {
+  return std::ranges::any_of(feeds_, [&](const Feed& feed) {
+    return checkpoint_.Of(feed.stream.id).position() < feed.began_below.position;
+  });
+}
+
 absl::Status OrderedRows::Begin(Feed& feed, const engine::StreamTail& tail) const {
   const engine::Checkpoint after = checkpoint_.Of(feed.stream.id);
   if (tail.position <= after.position() &&

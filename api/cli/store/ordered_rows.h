@@ -28,6 +28,9 @@ class OrderedRows {
                             Visit visit);
 
   const engine::MergedCheckpoint& checkpoint() const { return checkpoint_; }
+  // Whether it has yet to reach a floor below which it began. Until then it has left out rows
+  // without having visited those that replaced them, and a restore could bring the former back.
+  bool is_below_a_floor() const;
 
  private:
   struct Feed {

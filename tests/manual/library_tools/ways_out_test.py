@@ -142,6 +142,14 @@ class WaysOutTest(StoreCase):
         self.assert_fails("no stream nope", *mirror(store, target, "--stream=nope"))
         self.assertEqual(mirrored(target), journal(store))
 
+    def test_cat_does_not_go_on_from_among_compacted_records(self):
+        # A restore could bring back the first record, and remove the one that replaced it.
+        store = Directory(self.folder / "one")
+        tell(store, "person a 41", "person b 41", "person a 42", "purge", "person c 41")
+        checkpoints = {row["key"]: row["checkpoint"] for row in lines(output(*in_order(store)))}
+        self.assert_fails("begin again", *in_order(store, "--from", checkpoints["b"]))
+        self.assertEqual(output(*in_order(store, "--from", checkpoints["c"])), "")
+
     def test_cat_goes_on_only_without_a_loss(self):
         store, other = Directory(self.folder / "one"), Directory(self.folder / "other")
         tell(store, "person a 41")
