@@ -1,17 +1,12 @@
 #include "api/cli/store/follow.h"
 
-#include "engine/base/mutex.h"
+#include "engine/base/await.h"
 #include "engine/base/status_macros.h"
 
 namespace api::cli {
 
 void SleepFor(engine::Duration time) {
-  engine::Mutex mutex;
-  engine::CondVar never;
-  const auto end = engine::Deadline::After(time);
-  const engine::MutexLock lock(mutex);
-  while (never.WaitUntil(mutex, end)) {
-  }
+  engine::Awaited<bool>().Wait(engine::Deadline::After(time)).IgnoreError();
 }
 
 // A data directory is opened anew after it was written to, because what was opened shows one
