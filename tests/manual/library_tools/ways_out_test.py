@@ -79,6 +79,7 @@ class WaysOutTest(StoreCase):
 
     def test_both_equal_the_journal_after_random_writes_kills_restores_and_purges(self):
         seed = int(os.environ.get("HALO_SEED", random.randrange(10**9)))
+        print(f"HALO_SEED={seed} repeats this test")
         chance = random.Random(seed)
         for number, store in enumerate(self.empty_stores()):
             target, consumer = Database(self.socket, self.folder / f"to{number}"), Consumer()
@@ -100,11 +101,11 @@ class WaysOutTest(StoreCase):
                     following.wait()
                 consumer.read(store, chance.randrange(8))
                 output(*mirror(store, target, "--once"))
-                self.assertEqual(mirrored(target), journal(store), f"HALO_SEED={seed}")
+                self.assertEqual(mirrored(target), journal(store))
             consumer.read(store)
             fresh = Consumer()
             fresh.read(store)
-            self.assertEqual((consumer.orders, consumer.people), (fresh.orders, fresh.people), seed)
+            self.assertEqual((consumer.orders, consumer.people), (fresh.orders, fresh.people))
             self.assertEqual(fresh.orders, [row[2] for row in journal(store) if row[0] == "orders"])
 
     def test_a_running_mirror_loses_what_a_purge_removes(self):
