@@ -45,4 +45,8 @@ class Awaited {
   std::optional<absl::StatusOr<T>> result_ ABSL_GUARDED_BY(mutex_);
 };
 
+inline void SleepFor(Duration time) {
+  Awaited<bool>().Wait(Deadline::After(time)).IgnoreError();
+}
+
 }  // namespace engine::inline libhalo

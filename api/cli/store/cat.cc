@@ -21,6 +21,7 @@
 #include "api/cli/store/stream_place.h"
 #include "api/common/json_path.h"
 #include "api/common/terminal_text.h"
+#include "engine/base/await.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 #include "projections/search/json_scan.h"
@@ -193,7 +194,7 @@ absl::Status CatServer(const RecordsFlags& flags, std::ostream& out) {
   }
   RETURN_IF_ERROR(CatServedStreams(flags, places, out));
   while (places.WaitsForMore(out)) {
-    SleepFor(kFollowingPause);
+    engine::SleepFor(kFollowingPause);
     RETURN_IF_ERROR(CatServedStreams(flags, places, out));
   }
   return absl::OkStatus();

@@ -12,6 +12,7 @@
 #include "api/cli/store/print.h"
 #include "api/cli/store/row_printer.h"
 #include "api/cli/store/store.h"
+#include "engine/base/await.h"
 #include "engine/base/backoff.h"
 #include "engine/base/status_macros.h"
 
@@ -234,7 +235,7 @@ absl::Status MirrorEvents(const EventMirrorFlags& flags, Format /*format*/, std:
     std::cerr << "the mirror was not updated, and tries again: "
               << Printable(engine::MessageOf(status)) << "\n";
     pause = engine::NextPause(pause, kFollowingPause, kLongestMirrorPause);
-    SleepFor(pause);
+    engine::SleepFor(pause);
   }
 }
 

@@ -5,10 +5,6 @@
 
 namespace api::cli {
 
-void SleepFor(engine::Duration time) {
-  engine::Awaited<bool>().Wait(engine::Deadline::After(time)).IgnoreError();
-}
-
 // A data directory is opened anew after it was written to, because what was opened shows one
 // moment.
 absl::Status FollowStore(const StorageFlags& flags,
@@ -22,7 +18,7 @@ absl::Status FollowStore(const StorageFlags& flags,
     if (!flags.data_dir.empty()) {
       store.reset();  // An open snapshot would keep the server's write-ahead log growing.
     }
-    SleepFor(kFollowingPause);
+    engine::SleepFor(kFollowingPause);
     if (!flags.data_dir.empty()) {
       std::string now = WrittenMark(flags);
       if (now == mark) {

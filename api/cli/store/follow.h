@@ -8,8 +8,6 @@
 
 namespace api::cli {
 
-void SleepFor(engine::Duration time);
-
 // Opens the store and calls `read`. It calls that again whenever the store may have more, for as
 // long as `waits` returns true. Fails as `read` and OpenStore do.
 absl::Status FollowStore(const StorageFlags& flags,

@@ -13,7 +13,6 @@
 #include "api/cli/core/report.h"
 #include "api/cli/core/terminal.h"
 #include "api/cli/store/commands.h"
-#include "api/cli/store/follow.h"
 #include "api/cli/store/print.h"
 #include "api/cli/store/store_layout.h"
 #include "api/common/json_path.h"
@@ -21,6 +20,7 @@
 #include "api/dispatch/commit.h"
 #include "api/replica/cursor_key.h"
 #include "api/replica/store.h"
+#include "engine/base/await.h"
 #include "engine/base/guard.h"
 #include "engine/base/log_sink.h"
 #include "engine/base/random.h"
@@ -110,7 +110,7 @@ class LiveReplicaCheck {
     constexpr int kChecks = 20;
     RETURN_IF_ERROR(Check());
     for (int i = 0; i < kChecks && !first_.empty(); ++i) {
-      SleepFor(std::chrono::milliseconds(250));
+      engine::SleepFor(std::chrono::milliseconds(250));
       RETURN_IF_ERROR(Check());
     }
     return absl::OkStatus();

@@ -10,6 +10,7 @@
 #include "api/identity/secrets.h"
 #include "api/identity/user_id.h"
 #include "api/replica/seal.h"
+#include "engine/base/await.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"
@@ -215,7 +216,7 @@ class ErasureRoutes {
     ErasureLease lease(store_, eraser_.lease_ttl(), go_on);
     // Each replica takes the lease for a moment when it sees another erasure.
     for (int tries = 0; tries < 20 && absl::IsAlreadyExists(lease.Hold()); ++tries) {
-      PauseErasure(std::chrono::milliseconds(100));
+      engine::SleepFor(std::chrono::milliseconds(100));
     }
     RETURN_IF_ERROR(lease.Hold());
     // Another admin may have confirmed it meanwhile.
@@ -224,7 +225,7 @@ class ErasureRoutes {
     // The audit lane may only have lagged.
     for (int tries = 0; tries < 20 && refusal && refusal->status == 503; ++tries) {
       store_.audit().Wake();
-      PauseErasure(std::chrono::milliseconds(100));
+      engine::SleepFor(std::chrono::milliseconds(100));
       ASSIGN_OR_RETURN(refusal, Begin(call, pending, lease));
     }
     if (refusal) {

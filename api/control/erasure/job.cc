@@ -8,6 +8,7 @@
 #include "api/dispatch/idempotency.h"
 #include "api/identity/secrets.h"
 #include "engine/backend/budgets.h"
+#include "engine/base/await.h"
 #include "engine/base/guard.h"
 #include "engine/compaction/compactor.h"
 #include "engine/compaction/trusted_clock.h"
@@ -198,7 +199,7 @@ class ErasureJob {
   absl::Status RaiseFloors(const std::map<StreamId, Position>& floors) {
     // A replica that a floor passes must read the stream again, and answers 503 meanwhile.
     if (store_.heartbeat().counters().speaking > 1) {
-      PauseErasure(kTimeForReplicas);
+      engine::SleepFor(kTimeForReplicas);
     }
     constexpr std::uint64_t kRowsBetweenRenewals = 5000;
     engine::Compactor compactor(store_.journal(), {});
@@ -351,15 +352,6 @@ absl::StatusOr<ErasureReport> PreviewErasure(Store& store, const ErasureSubject&
 absl::StatusOr<ErasureReport> FinishErasure(Store& store, const ErasureSubject& subject,
                                             ErasureLease& lease, const std::string& id) {
   return ErasureJob(store, subject, lease).Run(id);
-}
-
-void PauseErasure(engine::Duration time) {
-  engine::Mutex mutex;
-  engine::CondVar never;
-  const auto end = engine::Deadline::After(time);
-  const engine::MutexLock lock(mutex);
-  while (never.WaitUntil(mutex, end)) {
-  }
 }
 
 }  // namespace api

@@ -61,7 +61,4 @@ absl::StatusOr<ErasureReport> PreviewErasure(Store& store, const ErasureSubject&
 absl::StatusOr<ErasureReport> FinishErasure(Store& store, const ErasureSubject& subject,
                                             ErasureLease& lease, const std::string& id);
 
-// Waits without using the processor.
-void PauseErasure(engine::Duration time);
-
 }  // namespace api
