@@ -20,10 +20,6 @@ void AddStore(const Host& host, Samples& samples) {
                   host.routes.unproven());
 }
 
-void AddIdleCounters(Samples& samples) {
-  samples.Counter("halo_server_audit_rotate_errors_total", "Audit rotations that failed.", 0);
-}
-
 void AddTransport(const TransportStats& stats, Samples& samples) {
   samples.Gauge("halo_http_connections", "Open connections.", stats.connections);
   samples.Gauge("halo_http_parked", "Requests that wait for their answer.", stats.parked);

@@ -212,7 +212,6 @@ void Server::AddProbesAndMetrics() {
   }
   metrics_.AddSource([this, state](Samples& samples) {
     AddProcess(samples);
-    AddIdleCounters(samples);
     AddReadiness(state(), policy_, samples);
     AddStore(*host_, samples);
     AddTransport(transport_.stats(), samples);

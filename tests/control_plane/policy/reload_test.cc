@@ -129,9 +129,9 @@ TEST_P(PolicyReloadTest, M21AnUnknownPathIsCountedAsUnmatched) {
     EXPECT_EQ(Metric(a(), name, {{"route", "unmatched"}, {"status", "4xx"}}), 2);
     EXPECT_EQ(Metric(a(), name, {{"route", "GET /api/v1/toggles/{name}"}, {"status", "2xx"}}), 1);
   }
-  for (const char* name : {"halo_server_audit_rotate_errors_total", "halo_controller_ticks_total",
-                           "halo_controller_errors_total", "halo_server_policy_tightened_total",
-                           "halo_server_workload_rules_skipped"}) {
+  for (const char* name :
+       {"halo_controller_ticks_total", "halo_controller_errors_total",
+        "halo_server_policy_tightened_total", "halo_server_workload_rules_skipped"}) {
     EXPECT_EQ(Metric(a(), name), 0) << name;
   }
   EXPECT_EQ(Metric(a(), "halo_controller_verdicts_total", {{"verdict", "rollback"}}), 0);
