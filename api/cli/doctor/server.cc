@@ -88,7 +88,7 @@ void JudgeMetrics(const std::string& name, Series series, Findings& findings) {
   const std::pair<const char*, Finding> alarms[] = {
       {"halo_replica_digest_mismatch",
        {Grade::kFail, "journal", name + " has another state than a second replica",
-        "Compare both with `halo replay`, and restart the one that is wrong."}},
+        "Follow HaloReplicaDigestMismatch in docs/operations.md."}},
       {"halo_audit_entries_owed",
        {Grade::kFail, "journal", "kills or revocations wait for their audit entries",
         "Run `halo audit verify`, and repair what keeps the audit from being written."}},

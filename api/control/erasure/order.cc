@@ -185,7 +185,7 @@ JsonObject ErasureReportJson(const ErasureReport& report, const ErasureSubject& 
   }
   if (report.responses_until) {
     warnings.emplace_back(absl::StrFormat(
-        "everybody's stored responses up to %s go, so a retry of those requests runs again",
+        "everybody's stored responses up to %s go, so a retry of those requests gets 409",
         engine::FormatTimestamp(*report.responses_until)));
   }
   if (!report.former_names.empty()) {

@@ -23,8 +23,7 @@ halo:
   # What the channels of server.controller.notify get, such as [verdicts, requests, decisions,
   # budgets]. With any of these, the channels also work without the controller.
   notifyEvents: {slack: [], webhook: []}
-  # Ages such as 90d, after which data is removed; empty keeps it. The first cut of the audit ends
-  # going back to an older release.
+  # Ages such as 90d, after which data is removed; empty keeps it.
   retention: {devices: "", fleetReports: "", requests: "", audit: "", interval: "", retiredSinks: []}
   # The URL of the same database without the pooler, for leases, wake-ups and migrations.
   directDatabase: {existingSecret: "", key: url}
