@@ -54,7 +54,7 @@ absl::Status LiveState::SetFloor(engine::StreamId /*stream*/, const engine::Floo
   return absl::OkStatus();
 }
 
-absl::Status LiveState::AddRecords(const std::vector<engine::Record>& records) {
+absl::Status LiveState::AddRecords(std::span<const engine::Record> records) {
   for (const engine::Record& record : records) {
     if (record.key.empty()) {
       take_unkeyed(record);

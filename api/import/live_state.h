@@ -14,7 +14,7 @@ struct LiveState final : engine::LoadSink {
   absl::StatusOr<Report> Read(const Source& store);
 
   absl::Status SetFloor(engine::StreamId stream, const engine::Floor& floor) override;
-  absl::Status AddRecords(const std::vector<engine::Record>& records) override;
+  absl::Status AddRecords(std::span<const engine::Record> records) override;
   absl::Status AddRows(const engine::SideTable& table,
                        std::span<const engine::SideRow> rows) override;
 

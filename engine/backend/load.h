@@ -37,18 +37,19 @@ inline const SideTable& KeyValueTable() {
 // A cell is null, an integer or a time in microseconds, or bytes or text.
 using SideRow = std::vector<std::variant<std::monostate, std::int64_t, std::string>>;
 
-// Takes the content of a store in batches of a few MiB.
+// Takes the content of a store in batches of up to a few MiB.
 class LoadSink {
  public:
   virtual ~LoadSink() = default;
 
   // A compacted stream's floor comes before its records, and those come in order.
   virtual absl::Status SetFloor(StreamId stream, const Floor& floor) = 0;
-  virtual absl::Status AddRecords(const std::vector<Record>& records) = 0;
+  virtual absl::Status AddRecords(std::span<const Record> records) = 0;
   virtual absl::Status AddRows(const SideTable& table, std::span<const SideRow> rows) = 0;
 };
 
-// Nobody sees what a Loader took before Commit. Without Commit the store stays empty.
+// Nobody sees what a Loader took before Commit. Without Commit the store stays empty. A later call
+// may be the one that reports a refused record.
 class Loader : public LoadSink {
  public:
   // Returns the store's time when the load began.

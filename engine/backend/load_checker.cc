@@ -22,7 +22,7 @@ absl::Status LoadChecker::SetFloor(StreamId stream, const Floor& floor) {
   return next_ == nullptr ? absl::OkStatus() : next_->SetFloor(stream, floor);
 }
 
-absl::Status LoadChecker::AddRecords(const std::vector<Record>& records) {
+absl::Status LoadChecker::AddRecords(std::span<const Record> records) {
   for (const Record& record : records) {
     RETURN_IF_ERROR(Check(record));
   }

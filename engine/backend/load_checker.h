@@ -17,7 +17,7 @@ class LoadChecker : public LoadSink {
   explicit LoadChecker(LoadSink* next) : next_(next) {}
 
   absl::Status SetFloor(StreamId stream, const Floor& floor) final;
-  absl::Status AddRecords(const std::vector<Record>& records) final;
+  absl::Status AddRecords(std::span<const Record> records) final;
   absl::Status AddRows(const SideTable& table, std::span<const SideRow> rows) final;
   // Checks that no floor or transaction lacks its records.
   virtual absl::Status Finish() const;

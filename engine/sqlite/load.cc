@@ -47,7 +47,7 @@ class SqliteLoader final : public Loader {
     return WriteFloor(*connection_, stream, floor);
   }
 
-  absl::Status AddRecords(const std::vector<Record>& records) override {
+  absl::Status AddRecords(std::span<const Record> records) override {
     return Insert(*connection_, {records, {}});
   }
 

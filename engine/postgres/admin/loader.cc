@@ -5,6 +5,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/admin/exposure.h"
+#include "engine/postgres/admin/journal_copy.h"
 #include "engine/postgres/admin/long_transaction.h"
 #include "engine/postgres/client/nested_limits.h"
 #include "engine/postgres/pool/session.h"
@@ -76,9 +77,7 @@ class PostgresLoader final : public Loader {
     return Run(statements_.raise_floor, std::move(params)).status();
   }
 
-  absl::Status AddRecords(const std::vector<Record>& records) override {
-    return Run(statements_.insert, InsertParams(records)).status();
-  }
+  absl::Status AddRecords(std::span<const Record> records) override { return copy_.Add(records); }
 
   absl::Status AddRows(const SideTable& table, std::span<const SideRow> rows) override {
     Params params;
@@ -95,6 +94,7 @@ class PostgresLoader final : public Loader {
   }
 
   absl::Status ReadJournal(LoadSink& sink) override {
+    RETURN_IF_ERROR(copy_.Finish());
     return transaction_.ReadJournal(statements_, catalogue_, sink);
   }
 
@@ -104,10 +104,14 @@ class PostgresLoader final : public Loader {
     return count.Int64(0, 0);
   }
 
-  absl::Status Commit() override { return transaction_.Commit(); }
+  absl::Status Commit() override {
+    RETURN_IF_ERROR(copy_.Finish());
+    return transaction_.Commit();
+  }
 
  private:
   absl::StatusOr<Result> Run(const Statement& statement, Params params = {}) {
+    RETURN_IF_ERROR(copy_.Finish());
     return transaction_.Run(statement, std::move(params));
   }
 
@@ -119,6 +123,7 @@ class PostgresLoader final : public Loader {
   }
 
   LongTransaction transaction_;
+  JournalCopy copy_{transaction_.connection()};
   const Statements statements_;
   const Catalogue catalogue_;
   Timestamp started_at_;

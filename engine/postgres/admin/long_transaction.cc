@@ -3,17 +3,16 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/postgres/client/server_picker.h"
+#include "engine/postgres/journal/scan.h"
 
 namespace engine::postgres::inline libhalo {
 namespace {
-
-constexpr Duration kLongStatementTime = std::chrono::minutes(10);
 
 // It lifts the timeouts, and keeps the parameters of a failed statement out of the server's log.
 const Statement kLongSettingsSql{"", R"sql(select pg_catalog.set_config(name, '0', true)
 from pg_catalog.pg_settings
 where name in ('statement_timeout', 'log_parameter_max_length_on_error',
-  'idle_in_transaction_session_timeout', 'transaction_timeout'))sql"};
+  'idle_in_transaction_session_timeout', 'transaction_timeout', 'tcp_user_timeout'))sql"};
 
 }  // namespace
 
@@ -59,13 +58,9 @@ absl::Status LongTransaction::ReadJournal(const Statements& statements, const Ca
   for (const StreamTail& tail : ends.tails) {
     RETURN_IF_ERROR(tail.floor == Floor() ? absl::OkStatus()
                                           : sink.SetFloor(tail.stream, tail.floor));
-    for (StreamCursor after{tail.stream}; after.position < tail.position;) {
-      ASSIGN_OR_RETURN(const Result page,
-                       Run(statements.rows, NewsParams({after}, 2000, kMaxTransactionBytes)));
-      const std::vector<Record> records = NewsRows(page);
-      RETURN_IF_ERROR(sink.AddRecords(records));
-      after.position = records.empty() ? tail.position : records.back().position;
-    }
+    RETURN_IF_ERROR(connection_->CloseOnError(
+        CopyRows(*connection_, statements, {.after = {tail.stream}, .last = tail.position},
+                 std::bind_front(&LoadSink::AddRecords, &sink), Deadline::Infinite())));
   }
   return absl::OkStatus();
 }

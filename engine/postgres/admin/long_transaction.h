@@ -1,5 +1,6 @@
-// LongTransaction runs an import or an export on a connection of its own. Each statement has ten
-// minutes, and the whole has no limit. One thread; calls block. Destruction rolls it back.
+// LongTransaction runs an import or an export on a connection of its own. ReadJournal has no limit
+// of time, and each other statement has ten minutes. One thread; calls block. Destruction rolls it
+// back.
 
 #pragma once
 
@@ -8,6 +9,8 @@
 #include "engine/postgres/sql/statements.h"
 
 namespace engine::postgres::inline libhalo {
+
+inline constexpr Duration kLongStatementTime = std::chrono::minutes(10);
 
 // Connects to the first server of the URL that answers and is no former primary, even to a standby
 // or an old version.

@@ -1,3 +1,4 @@
 # Migrations, inspections, dumps and loads, and SQL on other tables.
 postgres_sources += files('dump.cc', 'exposure.cc', 'foreign.cc', 'foreign_session.cc', 'grants.cc',
-  'inspect.cc', 'loader.cc', 'long_transaction.cc', 'migrate.cc', 'owner.cc', 'sql_pool.cc')
+  'inspect.cc', 'journal_copy.cc', 'loader.cc', 'long_transaction.cc', 'migrate.cc', 'owner.cc',
+  'sql_pool.cc')

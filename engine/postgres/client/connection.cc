@@ -445,7 +445,7 @@ absl::Status Connection::StartCopy(const std::string& sql, Deadline deadline) {
     return Lost("sending");
   }
   ASSIGN_OR_RETURN(const Result result, Next(deadline));
-  if (result.status() != PGRES_COPY_OUT) {
+  if (result.status() != PGRES_COPY_OUT && result.status() != PGRES_COPY_IN) {
     return CloseOnError(Fail(result));
   }
   return absl::OkStatus();
@@ -470,6 +470,19 @@ absl::StatusOr<std::string_view> Connection::NextCopyRow(Deadline deadline) {
       return Lost("copying");
     }
   }
+}
+
+absl::Status Connection::PutCopyData(std::string_view bytes, Deadline deadline) {
+  const int size = static_cast<int>(bytes.size());
+  int unsent = !closed_ && PQputCopyData(raw_, bytes.data(), size) == 1 ? PQflush(raw_) : -1;
+  for (; unsent == 1; unsent = PQflush(raw_)) {
+    RETURN_IF_ERROR(Wait(POLLIN | POLLOUT, deadline));
+  }
+  return unsent == 0 ? absl::OkStatus() : Lost("copying");
+}
+
+absl::Status Connection::EndCopy(Deadline deadline) {
+  return !closed_ && PQputCopyEnd(raw_, nullptr) == 1 ? FinishCopy(deadline) : Lost("copying");
 }
 
 absl::Status Connection::FinishCopy(Deadline deadline) {

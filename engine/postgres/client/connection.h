@@ -97,6 +97,10 @@ class Connection {
   // are valid until the next call.
   absl::Status StartCopy(const std::string& sql, Deadline deadline);
   absl::StatusOr<std::string_view> NextCopyRow(Deadline deadline);
+  // These two follow a StartCopy of `COPY ... FROM STDIN`. Only the second reports the server's
+  // errors. An error closes the connection.
+  absl::Status PutCopyData(std::string_view bytes, Deadline deadline);
+  absl::Status EndCopy(Deadline deadline);
 
   // Waits for notifications and returns the process id of each sender. Returns none, and stays
   // open, when the deadline passes or the descriptor `interrupt` becomes readable.

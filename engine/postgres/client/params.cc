@@ -30,28 +30,37 @@ ArrayParam::ArrayParam(std::uint32_t element_oid, std::size_t size) {
   }
 }
 
-void ArrayParam::AddInt16(std::int16_t value) {
+void BinaryValues::AddInt16(std::int16_t value) {
   AppendBigEndian(std::uint32_t{sizeof(value)}, bytes_);
   AppendBigEndian(static_cast<std::uint16_t>(value), bytes_);
 }
 
-void ArrayParam::AddInt32(std::int32_t value) {
+void BinaryValues::AddInt32(std::int32_t value) {
   AppendBigEndian(std::uint32_t{sizeof(value)}, bytes_);
   AppendBigEndian(static_cast<std::uint32_t>(value), bytes_);
 }
 
-void ArrayParam::AddInt64(std::int64_t value) {
+void BinaryValues::AddInt64(std::int64_t value) {
   AppendBigEndian(std::uint32_t{sizeof(value)}, bytes_);
   AppendBigEndian(static_cast<std::uint64_t>(value), bytes_);
 }
 
-void ArrayParam::AddBytes(std::string_view value) {
+void BinaryValues::AddBytes(std::string_view value) {
   AppendBigEndian(static_cast<std::uint32_t>(value.size()), bytes_);
   bytes_ += value;
 }
 
-void ArrayParam::AddNull() {
+void BinaryValues::AddNull() {
   AppendBigEndian(std::uint32_t{0xffffffff}, bytes_);
+}
+
+CopyInput::CopyInput() {
+  bytes_ = kCopySignature;
+  AppendBigEndian(std::uint64_t{0}, bytes_);  // No flags, and no extension of the header.
+}
+
+void CopyInput::BeginRow(std::int16_t columns) {
+  AppendBigEndian(static_cast<std::uint16_t>(columns), bytes_);
 }
 
 ArrayParam TextArray(const std::vector<std::string>& texts) {

@@ -9,6 +9,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "engine/backend/journal.h"
@@ -19,15 +20,13 @@ namespace engine::postgres::inline libhalo {
 // Microseconds between 1970-01-01 and 2000-01-01, where Postgres' timestamps start.
 inline constexpr std::int64_t kPostgresEpochMicros = 946'684'800'000'000;
 
-// Builds a one-dimensional array in the binary format.
-class ArrayParam {
+// A binary COPY begins with these bytes, and ends with kCopyTrailer in place of a row's width.
+inline constexpr std::string_view kCopySignature("PGCOPY\n\377\r\n\0", 11);
+inline constexpr std::int16_t kCopyTrailer = -1;
+
+// Values in the binary format, each after its length, as arrays and COPY have them.
+class BinaryValues {
  public:
-  // `size` elements will follow.
-  ArrayParam(std::uint32_t element_oid, std::size_t size);
-
-  // Makes room for elements of this many bytes in all, beyond 8 bytes each.
-  void Reserve(std::size_t bytes) { bytes_.reserve(bytes_.capacity() + bytes); }
-
   void AddInt16(std::int16_t value);
   void AddInt32(std::int32_t value);
   void AddInt64(std::int64_t value);
@@ -35,10 +34,33 @@ class ArrayParam {
   void AddBytes(std::string_view value);
   void AddNull();
 
-  std::string Take() && { return std::move(bytes_); }
-
- private:
+ protected:
   std::string bytes_;
+};
+
+// Builds a one-dimensional array in the binary format.
+class ArrayParam : public BinaryValues {
+ public:
+  // `size` elements will follow.
+  ArrayParam(std::uint32_t element_oid, std::size_t size);
+
+  // Makes room for elements of this many bytes in all, beyond 8 bytes each.
+  void Reserve(std::size_t bytes) { bytes_.reserve(bytes_.capacity() + bytes); }
+
+  std::string Take() && { return std::move(bytes_); }
+};
+
+// Builds the input of `COPY ... FROM STDIN (FORMAT binary)`.
+class CopyInput : public BinaryValues {
+ public:
+  CopyInput();
+
+  // So many values will follow.
+  void BeginRow(std::int16_t columns);
+  void End() { BeginRow(kCopyTrailer); }
+
+  // Returns what was added since the last call.
+  std::string Take() { return std::exchange(bytes_, {}); }
 };
 
 ArrayParam TextArray(const std::vector<std::string>& texts);

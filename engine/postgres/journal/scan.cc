@@ -19,10 +19,8 @@ constexpr std::size_t kSliceBytes = std::size_t{64} << 10;
 constexpr std::size_t kRangesPerCopy = 10'000;
 
 // Of a binary copy: signature (11 bytes), flags, length of the header's extension.
-constexpr std::string_view kSignature("PGCOPY\n\377\r\n\0", 11);
-constexpr std::size_t kHeaderBytes = kSignature.size() + 8;
+constexpr std::size_t kHeaderBytes = kCopySignature.size() + 8;
 constexpr std::int16_t kColumns = kNewsColumns - kPosition;
-constexpr std::int16_t kTrailer = -1;
 
 // COPY takes no parameters; what is put into the text are numbers of ours.
 std::string CopySql(const Statements& statements, const CopyRange& range) {
@@ -95,7 +93,7 @@ absl::Status CopyStream(Connection& connection, StreamId stream, Slicer& slicer,
       return slicer.Flush();
     }
     if (std::exchange(first, false)) {
-      if (!bytes.starts_with(kSignature) || bytes.size() < kHeaderBytes) {
+      if (!bytes.starts_with(kCopySignature) || bytes.size() < kHeaderBytes) {
         return Damaged(stream);
       }
       bytes.remove_prefix(kHeaderBytes);
@@ -107,7 +105,7 @@ absl::Status CopyStream(Connection& connection, StreamId stream, Slicer& slicer,
       return Damaged(stream);
     }
     const std::int16_t columns = WireInt16(bytes.data());
-    if (columns == kTrailer) {
+    if (columns == kCopyTrailer) {
       continue;
     }
     if (columns != kColumns) {

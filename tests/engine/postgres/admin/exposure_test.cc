@@ -218,12 +218,10 @@ TEST_F(ExposureTest, AFailedStatementLogsNoParameters) {
     EXPECT_EQ(cluster_->ServerLog().find("68696464656e"), std::string::npos) << url;
   }
   const auto loader = BeginLoad(conformance::Streams(), As("postgres")).value();
-  EXPECT_FALSE(loader
-                   ->AddRecords({{.stream = support::kEvents,
-                                  .key = {},
-                                  .at = {},
-                                  .payload = Payload(std::string("hidden"))}})
-                   .ok());
+  const Record hidden{
+      .stream = support::kEvents, .key = {}, .at = {}, .payload = Payload(std::string("hidden"))};
+  ASSERT_OK(loader->AddRecords({&hidden, 1}));
+  EXPECT_FALSE(loader->Commit().ok());
   EXPECT_EQ(cluster_->ServerLog().find("68696464656e"), std::string::npos);
   EXPECT_EQ(support::SqlValue(pooled, "show log_parameter_max_length_on_error").value(), "-1");
   EXPECT_THAT(Warnings(), IsEmpty());

@@ -16,7 +16,7 @@ using support::kThings;
 // Notes the newest transaction of the rows and responses that it gets.
 struct NewestOfDump final : LoadSink {
   absl::Status SetFloor(StreamId /*stream*/, const Floor& /*floor*/) override { return {}; }
-  absl::Status AddRecords(const std::vector<Record>& records) override {
+  absl::Status AddRecords(std::span<const Record> records) override {
     row = records.empty() ? row : std::max(row, records.back().tx);
     return {};
   }

@@ -20,7 +20,7 @@ using testing::Not;
 
 struct DiscardingSink : LoadSink {
   absl::Status SetFloor(StreamId, const Floor&) override { return absl::OkStatus(); }
-  absl::Status AddRecords(const std::vector<Record>&) override { return absl::OkStatus(); }
+  absl::Status AddRecords(std::span<const Record>) override { return absl::OkStatus(); }
   absl::Status AddRows(const SideTable&, std::span<const SideRow>) override {
     return absl::OkStatus();
   }
