@@ -6,7 +6,9 @@
 #include "engine/backend/load_checker.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
+#include "engine/base/thread.h"
 #include "engine/store/backend.h"
+#include "engine/store/call.h"
 #include "engine/store/own_streams.h"
 #include "engine/tables/disk/disk_projection.h"
 #include "engine/tables/disk/disk_tables.h"
@@ -49,14 +51,12 @@ class ImportedStream {
     record.checksum = RowChecksum(record);
     record.digest = ChainDigest(end_.digest(), record);
     end_ = Checkpoint::After(record);
-    RETURN_IF_ERROR(AsRefusal(projection_->Apply(records.emplace_back(std::move(record)))));
-    is_checked_ = table_->indexes.empty() && table_->derived.empty();
-    return absl::OkStatus();
+    return AsRefusal(projection_->Apply(records.emplace_back(std::move(record))));
   }
 
   // Call it after each write, because an index has only the states that a write leaves.
   absl::Status CheckModels() {
-    if (std::exchange(is_checked_, true)) {
+    if (!projection_->HasFaults()) {
       return absl::OkStatus();
     }
     const auto image = std::static_pointer_cast<const TableImage>(projection_->Publish());
@@ -90,10 +90,9 @@ class ImportedStream {
   }
 
   const TableSpecPtr table_;
-  const std::unique_ptr<Projection> projection_;
+  const std::unique_ptr<ProjectionWithModels> projection_;
   absl::flat_hash_map<std::string, Position> newest_;
   Checkpoint end_;
-  bool is_checked_ = true;
 };
 
 class StoreImporter final : public Importer {
@@ -175,9 +174,21 @@ class StoreImporter final : public Importer {
     return batch_bytes_ < kImportBatchBytes ? absl::OkStatus() : SendBatch();
   }
 
+  // The target takes this batch while the caller makes the next.
   absl::Status SendBatch() {
+    RETURN_IF_ERROR(AwaitSending());
+    std::swap(batch_, sending_);
+    batch_.clear();
     batch_bytes_ = 0;
-    return batch_.empty() ? absl::OkStatus() : sent_.AddRecords(std::exchange(batch_, {}));
+    sender_ = Thread("import", [this] {
+      sending_status_ = CatchOutOfMemory([this] { return sent_.AddRecords(sending_); });
+    });
+    return absl::OkStatus();
+  }
+
+  absl::Status AwaitSending() {
+    sender_.Join();
+    return sending_status_;
   }
 
   // This write also has the present time. Otherwise the first start would take the age of the last
@@ -202,6 +213,7 @@ class StoreImporter final : public Importer {
     for (auto& [id, stream] : streams_) {
       RETURN_IF_ERROR(stream.Finish());
     }
+    RETURN_IF_ERROR(AwaitSending());
     RETURN_IF_ERROR(sent_.VerifyCopy(CatalogueWithOwnLogs(declared_), *target_));
     return target_->Commit();
   }
@@ -216,6 +228,10 @@ class StoreImporter final : public Importer {
   Tx tx_ = Tx::kBeforeFirst;
   Timestamp last_time_;
   absl::Status end_;  // All calls fail with it.
+  // Until it is joined, only `sender_` uses these two, `sent_` and the target's connection.
+  std::vector<Record> sending_;
+  absl::Status sending_status_;
+  Thread sender_;
 };
 
 }  // namespace

@@ -39,6 +39,8 @@ class IndexBuilder {
   // `seen` may be null.
   absl::Status Replace(const Replacement& rows, const RowSource* below, SeenKeys* seen = nullptr);
 
+  bool has_faults() const { return refused_ > 0 || clashes_.size() > 0; }
+
   LayerPart<IndexTree> Snapshot() { return {entries_.Snapshot(), hidden_.Snapshot()}; }
   IndexFaults SnapshotFaults() { return {clashes_.Snapshot(), refused_}; }
 

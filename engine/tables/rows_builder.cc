@@ -38,7 +38,7 @@ void RowsBuilder::Hide(const TableRow& lower) {
 }
 
 // Keys that enter the tree in order fill its nodes.
-LayerPart<TableTree> RowsBuilder::Snapshot() {
+void RowsBuilder::Settle() {
   std::vector<TableRowPtr> rows;
   rows.reserve(changed_.size());
   for (const Changed& changed : changed_) {
@@ -52,6 +52,10 @@ LayerPart<TableTree> RowsBuilder::Snapshot() {
     }
     tree_.Insert(std::move(row));
   }
+}
+
+LayerPart<TableTree> RowsBuilder::Snapshot() {
+  Settle();
   return {tree_.Snapshot(), hidden_.Snapshot()};
 }
 

@@ -30,6 +30,8 @@ class RowsBuilder {
   void Hide(const TableRow& lower);
   const TableRow* FindHidden(std::string_view key) const { return FindRowIn(hidden_, key); }
 
+  // Moves the changed rows into the tree. Snapshot does so too.
+  void Settle();
   LayerPart<TableTree> Snapshot();
 
  private:

@@ -51,6 +51,14 @@ std::shared_ptr<const TableImage> TableProjection::PublishImage() {
   return image;
 }
 
+bool TableProjection::HasFaults() {
+  if (!indexes_.empty()) {
+    tables_.front().Settle();
+  }
+  return !image_.failure.ok() || !std::ranges::all_of(image_.derived_faults, &absl::Status::ok) ||
+         std::ranges::any_of(indexes_, &IndexBuilder::has_faults);
+}
+
 absl::Status TableProjection::Load(std::string_view part) {
   std::string long_row;
   if (const std::optional<std::string_view> piece = PieceIn(part)) {

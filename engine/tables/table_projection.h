@@ -10,8 +10,16 @@
 
 namespace engine::inline libhalo {
 
+// What the projections of a table in memory and on disk have in common.
+class ProjectionWithModels : public Projection {
+ public:
+  // Returns whether an image would now have a failure, a clash, or a refusal of an index or a
+  // derived table. Unlike Publish, it makes the next record copy no node of a tree.
+  virtual bool HasFaults() = 0;
+};
+
 // It folds records into the uppermost layer. By itself it keeps all rows there.
-class TableProjection final : public Projection {
+class TableProjection final : public ProjectionWithModels {
  public:
   // It gets each row that a record has made, and whether the layer had no row with that key.
   using RowObserver =
@@ -27,6 +35,7 @@ class TableProjection final : public Projection {
   absl::Status Load(std::string_view part) override;
   absl::Status CheckLoaded() const override;
   void Reset() override;
+  bool HasFaults() override;
 
   // A table on disk needs the calls from here on.
   std::shared_ptr<const TableImage> PublishImage();

@@ -4,7 +4,6 @@
 #include "engine/base/status_message.h"
 #include "engine/tables/disk/disk_tables.h"
 #include "engine/tables/disk/table_folder.h"
-#include "engine/tables/table_projection.h"
 #include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
@@ -31,7 +30,7 @@ TableImage ImageWithFolder(TableSpecPtr table, std::uint64_t build, const TableF
   return image;
 }
 
-class DiskProjection final : public Projection {
+class DiskProjection final : public ProjectionWithModels {
  public:
   DiskProjection(const TableSpecPtr& table, std::uint64_t build, LockedFolder folder)
       : table_(table),
@@ -95,6 +94,8 @@ class DiskProjection final : public Projection {
     folder_.status()->layer_bytes = layer_bytes_;
     return layers_.Publish();
   }
+
+  bool HasFaults() override { return layers_.HasFaults(); }
 
   absl::Status Load(std::string_view /*part*/) override {
     return absl::DataLossError("a snapshot has no rows of a stream on disk");
@@ -167,13 +168,13 @@ class DiskProjection final : public Projection {
 
 }  // namespace
 
-std::unique_ptr<Projection> MakeDiskProjection(const TableSpecPtr& table, std::uint64_t build,
-                                               LockedFolder folder) {
+std::unique_ptr<ProjectionWithModels> MakeDiskProjection(const TableSpecPtr& table,
+                                                         std::uint64_t build, LockedFolder folder) {
   return std::make_unique<DiskProjection>(table, build, std::move(folder));
 }
 
-std::unique_ptr<Projection> MakeTemporaryProjection(const TableSpecPtr& table,
-                                                    const std::string& directory) {
+std::unique_ptr<ProjectionWithModels> MakeTemporaryProjection(const TableSpecPtr& table,
+                                                              const std::string& directory) {
   if (table->disk == nullptr) {
     return std::make_unique<TableProjection>(TableImage(table, 0));
   }
