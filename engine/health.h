@@ -10,6 +10,7 @@
 #include <absl/status/status.h>
 
 #include "engine/base/clock.h"
+#include "engine/record.h"
 
 namespace engine::inline libhalo {
 
@@ -46,6 +47,15 @@ struct DifferingTable {
   std::string process;  // The other one, as HOST:PID.
 };
 
+// The writes that this process had seen, and that a restore or a failover has removed. Their
+// numbers lie after `after`, up to `last`. The store gives the same numbers to new writes.
+struct LostWrites {
+  Tx after = Tx::kBeforeFirst;
+  Tx last = Tx::kBeforeFirst;
+  Timestamp last_at = {};
+  std::vector<std::string> streams = {};  // Those of your streams that have lost records.
+};
+
 struct StoreHealth {
   // Ok if this process can read and write, and otherwise why not. Failing jobs and stopped keys
   // leave it Ok, because another process would have them too.
@@ -58,6 +68,9 @@ struct StoreHealth {
   std::vector<Clash> clashes = {};            // At most 100 of each index.
   // An entry stays until that process stops. It fails no call, and leaves `ready` Ok.
   std::vector<DifferingTable> differing_tables = {};
+  // It has an entry for each of the last 100 losses since Open, the oldest first. It leaves `ready`
+  // Ok, and is empty while the tables are being rebuilt.
+  std::vector<LostWrites> lost_writes = {};
 };
 
 }  // namespace engine::inline libhalo

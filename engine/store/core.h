@@ -10,6 +10,7 @@
 #include "engine/store/callbacks.h"
 #include "engine/store/erasures.h"
 #include "engine/store/jobs/job_list.h"
+#include "engine/store/lost_writes.h"
 #include "engine/store/repairer.h"
 #include "engine/store/timers.h"
 #include "engine/store/turns.h"
@@ -46,6 +47,7 @@ class StoreCore {
   Turns& replays() { return replays_; }
   PageCache& pages() { return *pages_; }
   Erasures& erasures() { return erasures_; }
+  const LostHistories& lost_histories() const { return lost_histories_; }
   JobList& jobs() { return jobs_; }
   Deadline NewDeadline(std::optional<Duration> timeout = {}) const {
     return Deadline::After(timeout.value_or(options_.timeout));
@@ -77,6 +79,7 @@ class StoreCore {
   Workers lease_callers_;
   Workers background_;
   Erasures erasures_;
+  LostHistories lost_histories_;
   Turns replays_;
   std::unique_ptr<Runtime> runtime_;
   Tx tx_at_start_ = Tx::kBeforeFirst;

@@ -225,7 +225,8 @@ StoreHealth Store::Health() const {
   const ViewPtr view = core_->runtime().main().Last();
   StoreHealth health{.ready = Readiness(*core_, *view),
                      .view_age = core_->runtime().main().coalescer().Age(),
-                     .jobs = HealthOfJobs(*core_, *view)};
+                     .jobs = HealthOfJobs(*core_, *view),
+                     .lost_writes = core_->lost_histories().Compare(*view, core_->streams())};
   for (const Stream& stream : core_->streams()) {
     const TableImage& image = TableImage::In(*view, stream);
     AddStoppedKeys(image, health.stopped_keys);

@@ -95,6 +95,7 @@ RuntimeSetup StoreCore::MakeSetup() {
     for (Follower* follower : {&main, &audit}) {
       follower->SetObserver({}, [this](const ViewPtr& /*view*/) { timers_.CheckConditions(); });
     }
+    main.KeepLostHistory(std::bind_front(&LostHistories::Remember, &lost_histories_), {});
     own->Attach(main, audit);
     const ViewPtr view = main.view();
     return absl::IsUnavailable(view->refusal)
