@@ -27,6 +27,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "engine/past.h"
 #include "engine/store.h"
 
 // These work in a coroutine as HALO_RETURN_IF_ERROR and HALO_ASSIGN_OR_RETURN do in a function.
@@ -140,7 +141,7 @@ auto Read(Store& store, Function read, Freshness freshness = Freshness::kLatest,
   return asio::Read(store, std::move(read), ReadOptions{freshness, timeout}, std::move(token));
 }
 
-// These four complete with what the store's calls of the same names return.
+// These complete with what the store's calls of the same names return.
 template <class Token = internal::Awaitable>
 auto History(Store& store, const Stream& table, const std::string& key,
              const HistoryOptions& options, Token token = Token()) {
@@ -173,6 +174,61 @@ auto Erase(Store& store, const PersonKeys& keys, const std::string& person,
   };
   return internal::Initiate<absl::Status>(std::move(start), token);
 }
+template <class Token = internal::Awaitable>
+auto Id(Store& store, Token token = Token()) {
+  auto start = [&store](auto done, auto /*slot*/) { store.IdAsync(std::move(done)); };
+  return internal::Initiate<absl::StatusOr<std::string>>(std::move(start), token);
+}
+template <class Token = internal::Awaitable>
+auto JobCheckpoint(Store& store, const std::string& name, const Stream& events,
+                   Token token = Token()) {
+  auto start = [&store, name, events](auto done, auto /*slot*/) {
+    store.JobCheckpointAsync(name, events, std::move(done));
+  };
+  return internal::Initiate<absl::StatusOr<Checkpoint>>(std::move(start), token);
+}
+template <class Token = internal::Awaitable>
+auto SkipEvent(Store& store, const std::string& name, const Stream& events, Position event,
+               Token token = Token()) {
+  auto start = [&store, name, events, event](auto done, auto /*slot*/) {
+    store.SkipEventAsync(name, events, event, std::move(done));
+  };
+  return internal::Initiate<absl::Status>(std::move(start), token);
+}
+template <class Token = internal::Awaitable>
+auto ResetJob(Store& store, const std::string& name, const Stream& events, Checkpoint after,
+              Token token = Token()) {
+  auto start = [&store, name, events, after](auto done, auto /*slot*/) {
+    store.ResetJobAsync(name, events, after, std::move(done));
+  };
+  return internal::Initiate<absl::Status>(std::move(start), token);
+}
+template <class Token = internal::Awaitable>
+auto ResetJob(Store& store, const std::string& name, const std::vector<Stream>& events,
+              const MergedCheckpoint& after, Token token = Token()) {
+  auto start = [&store, name, events, after](auto done, auto /*slot*/) {
+    store.ResetJobAsync(name, events, after, std::move(done));
+  };
+  return internal::Initiate<absl::Status>(std::move(start), token);
+}
+template <class Token = internal::Awaitable>
+auto RemoveJob(Store& store, const std::string& name, const std::vector<Stream>& events,
+               Token token = Token()) {
+  auto start = [&store, name, events](auto done, auto /*slot*/) {
+    store.RemoveJobAsync(name, events, std::move(done));
+  };
+  return internal::Initiate<absl::Status>(std::move(start), token);
+}
+
+// Completes with what PastStore::Open returns for an open store.
+template <class Token = internal::Awaitable>
+auto OpenPast(Store& store, const AsOf& point, std::optional<Duration> timeout = std::nullopt,
+              Token token = Token()) {
+  auto start = [&store, point, timeout](auto done, auto /*slot*/) {
+    PastStore::OpenAsync(store, point, timeout, std::move(done));
+  };
+  return internal::Initiate<absl::StatusOr<PastStore>>(std::move(start), token);
+}
 
 // These two complete with an absl::StatusOr<std::vector<Record>>, as Store::NextAsync does.
 template <class Token = internal::Awaitable>
@@ -193,7 +249,7 @@ auto Next(Store& store, const std::vector<Stream>& streams, const MergedCheckpoi
 }
 
 // Runs `call()` on the threads of `pool`, an executor or a context, and completes with what it
-// returns. Use it for the other calls that block, such as PastStore::Open. It must not throw.
+// returns. Use it for the other calls that block, such as Store::Open. It must not throw.
 template <class Pool, class Function, class Token = internal::Awaitable>
 auto RunBlocking(Pool& pool, Function call, Token token = Token()) {
   auto start = [&pool, call = std::move(call)](auto done, auto /*slot*/) mutable {

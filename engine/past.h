@@ -27,6 +27,8 @@ class PastStore {
   // it keeps to the timeout and ends with Store::Stop. Use it in a service.
   static absl::StatusOr<PastStore> Open(Store& store, const AsOf& point,
                                         std::optional<Duration> timeout = {});
+  static void OpenAsync(Store& store, const AsOf& point, std::optional<Duration> timeout,
+                        Store::Callback<absl::StatusOr<PastStore>> done);
 
   // These work as those of Store, and block only to read a table on disk. They fail with
   // kOutOfRange if they use a table that was compacted past the point. Reader::now is time().

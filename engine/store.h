@@ -351,14 +351,20 @@ class Store {
   // runs. Fails with kNotFound if no process has started that job, and as Subscription::Next does
   // if the stream does not have that checkpoint.
   absl::Status ResetJob(const std::string& name, const Stream& events, Checkpoint after = {});
+  void ResetJobAsync(std::string name, const Stream& events, Checkpoint after,
+                     Callback<absl::Status> done);
 
   // Returns how far that job has come in one of its streams. Fails as ResetJob does.
   absl::StatusOr<Checkpoint> JobCheckpoint(const std::string& name, const Stream& events);
+  void JobCheckpointAsync(std::string name, const Stream& events,
+                          Callback<absl::StatusOr<Checkpoint>> done);
   // Moves that job past one event, and leaves its place in its other streams. Fails as ResetJob
   // does, and with kFailedPrecondition unless the event is the job's next one in this stream.
   absl::Status SkipEvent(const std::string& name, const Stream& events, Position event);
+  void SkipEventAsync(std::string name, const Stream& events, Position event,
+                      Callback<absl::Status> done);
 
-  // These four work on several streams, whose events come in the order of a MergedSubscription.
+  // These five work on several streams, whose events come in the order of a MergedSubscription.
   // The lease is `NAME/A.B`, with the streams' names in the order of their numbers. The job keeps
   // its place in each stream if a later release gives it another list.
   [[nodiscard]] absl::StatusOr<std::unique_ptr<Job>> SubscribeAsLeader(
@@ -377,6 +383,8 @@ class Store {
   }
   absl::Status ResetJob(const std::string& name, std::vector<Stream> events,
                         const MergedCheckpoint& after = {});
+  void ResetJobAsync(std::string name, std::vector<Stream> events, MergedCheckpoint after,
+                     Callback<absl::Status> done);
 
   // Calls `decide(const Reader&, std::string_view key, const State&)` for each row whose time has
   // come by the store's clock, in the process that holds the lease `NAME/INDEX`. It runs as Write's
@@ -399,6 +407,7 @@ class Store {
   // it. Fails with kNotFound if no process has started that job, and with kFailedPrecondition while
   // it runs.
   absl::Status RemoveJob(const std::string& name, std::vector<Stream> events);
+  void RemoveJobAsync(std::string name, std::vector<Stream> events, Callback<absl::Status> done);
 
   // Removes all replaced and removed records of a StateTable now, with the keys that they had. That
   // ends the table's history. It also clears the free space of a directory, and each process
@@ -432,6 +441,7 @@ class Store {
   // Returns the id that the store got with its first write, or an empty text before that. Backups
   // and copies have the same id.
   absl::StatusOr<std::string> Id();
+  void IdAsync(Callback<absl::StatusOr<std::string>> done);
 
   // Every store has this stream, for Subscribe. DecodeAuditEntry reads its records.
   static const Stream& AuditLog();

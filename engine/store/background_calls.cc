@@ -1,7 +1,9 @@
 // The Async forms of the calls that need a thread while they run.
 
+#include "engine/past.h"
 #include "engine/store/call.h"
 #include "engine/store/core.h"
+#include "engine/store/subscription.h"
 
 namespace engine::inline libhalo {
 
@@ -53,6 +55,56 @@ void Store::EraseAsync(const PersonKeys& keys, std::string person, std::optional
     return store.Erase(keys, person, left);
   };
   InBackground(erase, timeout, std::move(done));
+}
+
+void PastStore::OpenAsync(Store& store, const AsOf& point, std::optional<Duration> timeout,
+                          Store::Callback<absl::StatusOr<PastStore>> done) {
+  store.InBackground([point](Store& same, Duration left) { return Open(same, point, left); },
+                     timeout, std::move(done));
+}
+
+void Store::IdAsync(Callback<absl::StatusOr<std::string>> done) {
+  InBackground([](Store& store, Duration /*left*/) { return store.Id(); }, {}, std::move(done));
+}
+
+void Store::JobCheckpointAsync(std::string name, const Stream& events,
+                               Callback<absl::StatusOr<Checkpoint>> done) {
+  const auto read = [name = std::move(name), events](Store& store, Duration /*left*/) {
+    return store.JobCheckpoint(name, events);
+  };
+  InBackground(read, {}, std::move(done));
+}
+
+void Store::SkipEventAsync(std::string name, const Stream& events, Position event,
+                           Callback<absl::Status> done) {
+  const auto skip = [name = std::move(name), events, event](Store& store, Duration /*left*/) {
+    return store.SkipEvent(name, events, event);
+  };
+  InBackground(skip, {}, std::move(done));
+}
+
+void Store::ResetJobAsync(std::string name, const Stream& events, Checkpoint after,
+                          Callback<absl::Status> done) {
+  ResetJobAsync(std::move(name), std::vector{events}, CheckpointOfOne(events, after),
+                std::move(done));
+}
+
+void Store::ResetJobAsync(std::string name, std::vector<Stream> events, MergedCheckpoint after,
+                          Callback<absl::Status> done) {
+  const auto reset = [name = std::move(name), events = std::move(events), after = std::move(after)](
+                         Store& store, Duration /*left*/) {
+    return store.ResetJob(name, events, after);
+  };
+  InBackground(reset, {}, std::move(done));
+}
+
+void Store::RemoveJobAsync(std::string name, std::vector<Stream> events,
+                           Callback<absl::Status> done) {
+  const auto remove = [name = std::move(name), events = std::move(events)](Store& store,
+                                                                           Duration /*left*/) {
+    return store.RemoveJob(name, events);
+  };
+  InBackground(remove, {}, std::move(done));
 }
 
 }  // namespace engine::inline libhalo

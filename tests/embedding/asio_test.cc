@@ -100,6 +100,39 @@ TEST_F(AsioTest, TheCallsThatNeedAThreadCompleteOnTheLoopToo) {
   EXPECT_THAT(Run(body()), StatusIs(StatusCode::kCancelled));
 }
 
+TEST_F(AsioTest, JobsAndThePastCanBeManagedFromTheLoop) {
+  const auto add = [&](const Reader&) { return Changes{counts.Append("a", "")}; };
+  const AsOf first = store->Write(add).value().tx;
+  ASSERT_OK(store->Write(add).status());
+  const auto refuse = [](const Record&, Term&) { return absl::UnavailableError("away"); };
+  const std::string mail = "mail";
+  const std::vector<Stream> streams = {counts};
+  const Checkpoint start;
+  const MergedCheckpoint merged_start;
+  ASSERT_OK(store->RunOutbox(mail, counts, refuse).status());
+  const auto body = [&]() -> awaitable<absl::Status> {
+    for (const bool is_merged : {false, true}) {
+      HALO_CO_RETURN_IF_ERROR(co_await asio::SkipEvent(*store, mail, counts, Position{1}));
+      HALO_CO_ASSIGN_OR_RETURN(const auto place,
+                               co_await asio::JobCheckpoint(*store, mail, counts));
+      EXPECT_EQ(place.position(), Position{1});
+      if (is_merged) {
+        HALO_CO_RETURN_IF_ERROR(co_await asio::ResetJob(*store, mail, streams, merged_start));
+      } else {
+        HALO_CO_RETURN_IF_ERROR(co_await asio::ResetJob(*store, mail, counts, start));
+      }
+      EXPECT_EQ(store->JobCheckpoint(mail, counts).value(), start);
+    }
+    HALO_CO_ASSIGN_OR_RETURN(const PastStore past, co_await asio::OpenPast(*store, first));
+    EXPECT_EQ(past.Read(counts, "a").value(), 1);
+    HALO_CO_ASSIGN_OR_RETURN(const std::string id, co_await asio::Id(*store));
+    EXPECT_EQ(id, store->Id().value());
+    HALO_CO_RETURN_IF_ERROR(co_await asio::RemoveJob(*store, mail, streams));
+    co_return co_await asio::SkipEvent(*store, mail, counts, Position{1});
+  };
+  EXPECT_THAT(Run(body()), StatusIs(StatusCode::kNotFound));
+}
+
 TEST_F(AsioTest, ReadPassesOnTheErrorsOfItsFunctionAndOfTheStore) {
   const auto refuse = [](const Reader&) { return absl::NotFoundError("gone"); };
   const auto fail = [](const Reader&) -> absl::StatusOr<int> { throw std::runtime_error("oh"); };
