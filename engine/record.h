@@ -17,13 +17,13 @@
 
 namespace engine::inline libhalo {
 
-// Numbers a stream in the catalogue; part of every row's checksum, so never reused. 0 is invalid.
+// The number of a stream. It is part of each row's checksum, so it can never be used for another.
 enum class StreamId : std::uint32_t { kInvalid = 0 };
 // The place of a record in its stream: 1, 2, 3, ... without gaps.
 enum class Position : std::uint64_t { kBeforeFirst = 0 };
 // The number of a transaction: 1, 2, 3, ... over the whole journal, without gaps.
 enum class Tx : std::uint64_t { kBeforeFirst = 0 };
-// XXH3 over (digest of the row before, this row's checksum); names a whole history of a stream.
+// A hash of a stream's whole history up to a record (docs/reference/formats/row.md).
 enum class Digest : std::uint64_t { kEmpty = 0 };
 
 constexpr std::uint64_t Raw(StreamId id) {
@@ -45,6 +45,7 @@ constexpr Tx Next(Tx tx) {
   return Tx{Raw(tx) + 1};
 }
 
+// Private to Halo: what a backend knows of a stream.
 struct StreamSpec {
   StreamId id = StreamId::kInvalid;
   std::string name;  // [a-z0-9-], unique.
@@ -59,15 +60,14 @@ struct StreamSpec {
 };
 using Catalogue = std::vector<StreamSpec>;
 
-// Limits that every backend enforces with kInvalidArgument before anything is written.
+// A write that exceeds one of these three limits fails with kInvalidArgument, and writes nothing.
 inline constexpr std::size_t kMaxRecordBytes = std::size_t{1} << 20;
 inline constexpr std::size_t kMaxKeyBytes = 512;
-// A transaction's rows together, as RowCost counts them; the committer closes a batch before it is
-// reached.
+// This limits the sum of the RowCost of a write's records.
 inline constexpr std::size_t kMaxTransactionBytes = std::size_t{4} << 20;
 // The results of writes with a retry key are kept for at least this long.
 inline constexpr Duration kAnswerLifetime = std::chrono::hours(24);
-// What a row counts for: key, payload, and its other fields, generously.
+// Returns the bytes of a record's key and payload, and 128 for its other fields.
 constexpr std::size_t RowCost(std::size_t key_bytes, std::size_t payload_bytes) {
   return key_bytes + payload_bytes + 128;
 }
@@ -78,14 +78,14 @@ struct Record {
   Position position = Position::kBeforeFirst;
   Tx tx = Tx::kBeforeFirst;
   std::string key;  // Empty for an unkeyed record.
-  // The key's older record; kBeforeFirst for none, also when that one is a tombstone. Compaction
-  // removes what it names.
+  // The position of the key's record before this one, which compaction may have removed. It is
+  // kBeforeFirst if the key is new, or was removed before.
   Position previous = Position::kBeforeFirst;
-  std::uint16_t flags = 0;         // RecordFlag bits.
-  Timestamp at;                    // The store's clock before the commit; never falls.
-  std::uint64_t checksum = 0;      // RowChecksum of all fields above and the payload.
+  std::uint16_t flags = 0;         // The bits of RecordFlag.
+  Timestamp at;                    // The time of the write by the store's clock. It never falls.
+  std::uint64_t checksum = 0;      // It covers the fields above and the payload.
   Digest digest = Digest::kEmpty;  // It covers the stream up to this record.
-  Payload payload;                 // Opaque to the engine.
+  Payload payload;                 // Your bytes, which Halo does not interpret.
   // It is that of the record's write, and no part of the row. Only subscribers, jobs and History
   // get it.
   Metadata metadata = {};
@@ -105,9 +105,9 @@ enum RecordFlag : std::uint16_t {
   kHasMetadata = 32,
 };
 
-// What compaction left of a stream. Of the rows at or below `position` only the newest of each
-// key remain, and none of a key that was removed; how many they are and the sum of their checksums
-// prove that none is missing and none was put in. The row at `position` itself always remains.
+// Private to Halo: what compaction has left of a stream. Of the rows at or below `position`, only
+// the newest of each key remains, and none of a removed key. Their number and the sum of their
+// checksums prove that none is missing and none was put in. The row at `position` always remains.
 struct Floor {
   Position position = Position::kBeforeFirst;  // kBeforeFirst: nothing was compacted.
   Digest digest = Digest::kEmpty;              // Of the row at `position`.
@@ -116,7 +116,7 @@ struct Floor {
   friend bool operator==(const Floor&, const Floor&) = default;
 };
 
-// Where a stream ends.
+// Private to Halo: where a stream ends.
 struct StreamTail {
   StreamId stream = StreamId::kInvalid;
   Position position = Position::kBeforeFirst;

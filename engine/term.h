@@ -18,10 +18,11 @@
 
 namespace engine::inline libhalo {
 
+// It names one term.
 struct Fence {
-  std::string lease;        // Its name.
-  std::string holder;       // Of the term: random, one a campaign.
-  std::uint64_t token = 0;  // Of the term; never falls, whoever holds the lease.
+  std::string lease;
+  std::string holder;       // A random name, which the process has chosen for its campaign.
+  std::uint64_t token = 0;  // It never falls from one term of the lease to the next.
   friend bool operator==(const Fence&, const Fence&) = default;
 };
 
@@ -31,8 +32,8 @@ bool IsFenced(const absl::Status& status);
 // Thread-safe.
 class Term {
  public:
-  // Removes its signal on destruction, and waits for it if it is being called just then: not to
-  // be destroyed by the signal itself.
+  // OnEnd returns this. Its destruction removes the function, and waits for it if it is running. So
+  // that function must not destroy it.
   class Signal {
    public:
     Signal(Term& term, std::uint64_t id) : term_(&term), id_(id) {}
@@ -45,23 +46,23 @@ class Term {
     const std::uint64_t id_;
   };
 
-  // Only electors make terms. `until`: on the boot clock.
+  // Private to Halo: an elector makes a term, which lasts to `until` on the boot clock.
   Term(Fence fence, Duration until, const Clock& clock);
   Term(const Term&) = delete;
   Term& operator=(const Term&) = delete;
 
-  // What writes of this term carry.
+  // Pass it as WriteOptions::fence.
   const Fence& fence() const { return fence_; }
 
-  // Whether the term lasts. Once false, false for ever. Never blocks; right also at the moment
-  // when a suspended machine wakes up.
+  // Returns whether the term still lasts, also right after a suspended machine has woken up. A term
+  // that has ended never begins again. It never blocks.
   bool valid() const;
 
-  // Blocks until the term has ended (true) or `deadline` has passed.
+  // Blocks until the term has ended or `deadline` has passed, and returns whether it has ended.
   bool WaitUntilEnded(Deadline deadline);
 
-  // The cancel signal: calls `stop` once when the term ends; at once when it has ended. From
-  // another thread, which it must not block. Keep the result for as long as `stop` may be called.
+  // Calls `stop` once when the term ends, or at once if it has ended. It may run on another thread,
+  // and must not block. Keep the result for as long as `stop` may be called.
   [[nodiscard]] Signal OnEnd(std::function<void()> stop);
 
  private:

@@ -9,11 +9,11 @@ namespace engine::inline libhalo {
 
 enum class Severity { kDebug, kInfo, kWarning, kError };
 
-// Lines below `severity` are dropped. kInfo at start.
+// Drops the lines below `severity`. The level is kInfo at first.
 void SetLogLevel(Severity severity);
 
-// Replaces where lines go (tests, the server's asynchronous sink). The line has no newline.
-// An empty function restores standard error. REQUIRES: `sink` is thread-safe.
+// Passes each line to `sink`, without a newline. Any thread may call `sink`, so it must be
+// thread-safe. An empty function brings standard error back.
 void SetLogSink(std::function<void(Severity, std::string_view line)> sink);
 
 }  // namespace engine::inline libhalo

@@ -23,6 +23,8 @@ the library's guides show, and not everything on this page.
 """
 # The order in which a reader needs them. The other headers follow.
 FIRST = ["store.h", "table.h", "reader.h", "read_models.h"]
+# It is installed only because other headers have members of its types.
+LEFT_OUT = "base/mutex.h"
 UNSHOWN = re.compile(r"""(?mx) ^(?:
     namespace\ internal\ \{ (?s:.*?) ^\}\ \ //\ namespace\ internal
   | namespace\ .*\{ | \}\ \ //\ namespace
@@ -89,4 +91,4 @@ def page(root: pathlib.Path) -> str:
     build = (root / "engine/meson.build").read_text("utf-8")
     names = re.findall(r"'(.*?)'", build.partition("public_headers = [")[2].partition("]")[0])
     return HEAD + "".join(section(name, (root / "engine" / name).read_text("utf-8"))
-                          for name in dict.fromkeys(FIRST + names))
+                          for name in dict.fromkeys(FIRST + names) if name != LEFT_OUT)
