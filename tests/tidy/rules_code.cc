@@ -138,6 +138,7 @@ bool IsProduct(const SourceFile& file) {
 constexpr std::pair<std::string_view, std::string_view> kUsesOfTheBareJournal[] = {
     {"admin/dump.cc", "exists (select 1 from halo_journal where stream_id"},
     {"admin/inspect.cc", ".halo_journal"},
+    {"admin/journal_copy.cc", "copy halo_journal (stream_id, position,"},
     {"admin/loader.cc", "halo_journal"},
     {"admin/migrate.cc", ".halo_journal"},
     {"admin/migrate.cc", "halo_journal"},

@@ -91,6 +91,33 @@ TEST_P(ImporterTest, ARefusedWriteIsNamedAndLeavesTheStoreEmpty) {
   EXPECT_EQ(Store::Open(where, streams).value()->Read(limits, "a").value(), 0);
 }
 
+TEST(ImporterOnPostgresTest, ALongImportLearnsOfARefusalBeforeItsEndAndCanBeRepeated) {
+  constexpr int kWrites = 120;
+  const Changes thousand(1000, kNotes.Append("1"));
+  postgres::Options database;
+  database.url = support::SharedCluster().CreateDatabase("long_import").value();
+  ASSERT_OK(postgres::Migrate(database));
+  const auto add_all = [&](Importer& importer) -> absl::Status {
+    for (int i = 0; i < kWrites; ++i) {
+      RETURN_IF_ERROR(importer.Add(thousand, Timestamp{i}));
+    }
+    return absl::OkStatus();
+  };
+
+  ASSERT_OK(support::Sql(database.url,
+                         "alter table halo_journal add constraint refusing check (position <> 7)"));
+  EXPECT_THAT(add_all(*Importer::Open(database.url, {kNotes}).value()).ToString(),
+              HasSubstr("refusing"));
+
+  ASSERT_OK(support::Sql(database.url, "alter table halo_journal drop constraint refusing"));
+  ASSERT_OK_AND_ASSIGN(const auto importer, Importer::Open(database.url, {kNotes}));
+  ASSERT_OK(add_all(*importer));
+  ASSERT_OK(importer->Commit());
+  EXPECT_EQ(support::SqlValue(database.url, "select count(*) from halo_journal where stream_id = 3")
+                .value(),
+            std::to_string(kWrites * thousand.size()));
+}
+
 INSTANTIATE_TEST_SUITE_P(Backends, ImporterTest, testing::Bool(),
                          [](const auto& of) { return of.param ? "Postgres" : "Directory"; });
 
