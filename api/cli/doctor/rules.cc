@@ -81,7 +81,8 @@ void JudgeVersions(const std::map<std::string, int>& replicas, Findings& finding
   if (replicas.size() > 1) {
     findings.Warn("versions", "the replicas differ: " + list,
                   "Upgrade the others or go back. A stopped replica counts for up to a minute.");
-  } else {
+  } else if (std::ranges::count(findings.all, std::string("versions"), &Finding::area) == 0) {
+    // The database's count comes first, and leaves out the stopped replicas that a server counts.
     findings.Ok("versions", replicas.empty() ? "no replica is running" : "replicas: " + list);
   }
 }

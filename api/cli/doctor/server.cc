@@ -97,8 +97,9 @@ void JudgeMetrics(const std::string& name, Series series, Findings& findings) {
         "Halo repeats the kills and revocations that a replica had seen. Look for others in an "
         "audit sink or the old store (docs/operate/recovery.md). A restart ends this warning."}},
       {"halo_recovery_open_losses",
-       {Grade::kWarn, "journal", "lost writes wait for a decision",
-        "Run `halo recover`, and apply or dismiss them."}},
+       {Grade::kWarn, "journal", "a loss of writes is still open",
+        "Run `halo recover`, and apply what you want back. `halo recover dismiss --all` closes the "
+        "loss, also if nothing is listed."}},
       {"halo_checkpoint_faults", FailedVerification()},
       {"halo_removal_paused",
        {Grade::kWarn, "clocks", name + " doubts the time, and has paused all removal by age",

@@ -199,7 +199,8 @@ std::string StoreSettings(const Setup& setup) {
         YamlString(setup.data_dir));
   }
   return absl::StrFormat(
-      "  # Any number of replicas may share the database. Each applies pending migrations.\n"
+      "  # Any number of replicas may share the database. Each applies pending migrations, if its\n"
+      "  # role owns the tables.\n"
       "  database_url_file: %s\n"
       "  auto_migrate: true\n%s",
       YamlString(setup.PathOf("database-url")),

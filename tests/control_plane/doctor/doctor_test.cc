@@ -317,6 +317,12 @@ TEST_P(DoctorOnPostgresTest, ClocksAndVersionsOfAllReplicasAreCompared) {
   EXPECT_TRUE(Eventually(
       [&] { return Check({"--server", late.server->url()}).starts_with("0 warn clocks"); }));
   Run("insert into halo_beats select (jsonb_populate_record(r, jsonb_build_object("
+      "'replica', replica || '0', 'at', now() - interval '12 s'))).* from halo_beats r limit 1");
+  const std::vector<std::string> server = {"--server", a().server->url()};
+  EXPECT_TRUE(
+      Eventually([&] { return Check(server).find("replicas: 3 of") != std::string::npos; }));
+  EXPECT_THAT(CheckStore(server), Not(HasSubstr("replicas: 3 of")));
+  Run("insert into halo_beats select (jsonb_populate_record(r, jsonb_build_object("
       "'replica', 'old-1', 'at', now() + '50 s'))).* from halo_beats r limit 1");
   EXPECT_TRUE(Eventually([&] {
     return CheckStore().find("warn versions the replicas differ: 2 of version") !=
