@@ -14,18 +14,19 @@ from installed import install
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "manual"))
 from reader import ROOT, fenced, matches, scratch  # noqa: E402
 
-WITH_OWN_TESTS = ("embedding.md", "on-disk.md", "orders.md")
-HEADERS = ("csignal latch thread utility engine/asio.h engine/flat.h engine/importer.h "
-           "engine/matchers.h engine/past.h payments_generated.h")
+HEADERS = ("csignal latch thread utility boost/asio.hpp engine/asio.h engine/flat.h "
+           "engine/importer.h engine/matchers.h engine/on_disk.h engine/past.h "
+           "payments_generated.h")
 IS_GLOBAL = re.compile(r"(?m)^(template|boost::asio::awaitable)")
 
 
 def fragments():
     """Yields each block's page, its code, and the block of `text` after it, if there is one."""
     for path in sorted((ROOT / "docs/library").glob("*.md")):
-        blocks = [] if path.name in WITH_OWN_TESTS else fenced(path.read_text())
+        blocks = [] if path.name == "orders.md" else fenced(path.read_text())
         for (language, code), (following, shown) in zip(blocks, [*blocks[1:], ("", "")]):
-            if language == "cpp":
+            # The whole programs, and the excerpts of orders.md, have tests of their own.
+            if language == "cpp" and "int main(" not in code:
                 yield path.stem, code, shown if following == "text" else None
 
 
@@ -35,9 +36,10 @@ def program(codes):
     cases = "".join(f'if (std::atoi(std::getenv("FRAGMENT")) == {number}) {{\n{code}'
                     "return absl::OkStatus();\n}\n"
                     for number, code in enumerate(codes) if not IS_GLOBAL.search(code))
+    head, run, rest = ledger.partition("absl::Status Run(")
     return ("".join(f'#include "{header}"\n' for header in HEADERS.split())
-            + re.sub(r"Store::Open.*\n", lambda line: line[0] + cases, ledger)
-            + "".join(filter(IS_GLOBAL.search, codes)))
+            + head + "".join(filter(IS_GLOBAL.search, codes)) + run
+            + re.sub(r"Store::Open.*\n", lambda line: line[0] + cases, rest))
 
 
 class FragmentsTest(unittest.TestCase):
@@ -51,7 +53,7 @@ class FragmentsTest(unittest.TestCase):
         packages = next(install(home).rglob("halo-engine.pc")).parent
         subprocess.run(
             ["bash", "-ec", "flatc --cpp --gen-object-api payments.fbs; g++ -std=c++20 "
-             "fragments.cc -o fragments $(pkg-config --cflags --libs halo-engine gmock)"],
+             "fragments.cc -o fragments $(pkg-config --cflags --libs halo-engine-disk gmock)"],
             cwd=home, env=os.environ | {"PKG_CONFIG_PATH": str(packages)}, check=True)
         for number, (name, code, shown) in enumerate(found):
             if not IS_GLOBAL.search(code):

@@ -219,9 +219,14 @@ class WrongStoreTest(StoreCase):
 
 
 class PageTest(unittest.TestCase):
-    def test_the_commands_of_the_page_work_as_they_stand(self):
-        with contextlib.ExitStack() as cleanup:
-            reader = Reader(cleanup)
-            (reader.folder / "ledger").symlink_to(PROGRAMS["ledger"])
-            for step in steps(page("library/tools.md").partition("\n## FlatBuffers")[0]):
-                reader.follow(Step(*map(textwrap.dedent, step)))
+    def follow(self, name):
+        reader = Reader(self.enterContext(contextlib.ExitStack()), with_postgres=True)
+        (reader.folder / "ledger").symlink_to(PROGRAMS["ledger"])
+        for step in steps(page(name)):
+            reader.follow(Step(*map(textwrap.dedent, step)))
+
+    def test_the_commands_of_the_tools_page_work_as_they_stand(self):
+        self.follow("library/tools.md")
+
+    def test_the_commands_of_the_moving_page_work_as_they_stand(self):
+        self.follow("library/moving.md")
