@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "engine/base/backoff.h"
-#include "engine/base/bytes.h"
 #include "engine/base/random.h"
 #include "engine/base/status_message.h"
 
@@ -18,9 +17,9 @@ constexpr char kNamedPauseMark[] = "halo/retry-after";
 }  // namespace
 
 absl::Status RetryAfter(Duration pause, absl::Status failure) {
-  std::string ticks;
-  AppendU64(std::clamp(pause, Duration::zero(), kLongestNamedPause).count(), ticks);
-  failure.SetPayload(kNamedPauseMark, absl::Cord(ticks));
+  // A printed status shows its payloads, so this one is text.
+  const Duration limited = std::clamp(pause, Duration::zero(), kLongestNamedPause);
+  failure.SetPayload(kNamedPauseMark, absl::Cord(std::to_string(limited.count()) + "ns"));
   return failure;
 }
 
@@ -51,7 +50,7 @@ Duration JobPace::PauseAfter(const absl::Status& failure, const JobOptions& opti
   const bool has_halved = std::exchange(has_halved_, false);
   if (const auto named = failure.GetPayload(kNamedPauseMark)) {
     failures_ = 0;
-    return Duration(ReadU64(std::string(*named)));
+    return Duration(std::stoll(std::string(*named)));
   }
   failures_ += has_halved ? 0 : 1;
   // Jobs that have failed together should not come back together.
