@@ -110,9 +110,11 @@ class StoreImporter final : public Importer {
 
   absl::Status Add(const Changes& changes, Timestamp time, const Metadata& metadata) override {
     ++calls_;
-    if (const absl::Status added = end_.ok() ? AddWrite(changes, time, metadata) : absl::OkStatus();
-        !added.ok()) {
+    RETURN_IF_ERROR(end_);
+    if (const absl::Status added = AddWrite(changes, time, metadata); !added.ok()) {
       end_ = {added.code(), absl::StrFormat("write %d: %s", calls_, MessageOf(added))};
+    } else if (batch_bytes_ >= kImportBatchBytes) {
+      end_ = SendBatch();  // Its error can be about any earlier write.
     }
     return end_;
   }
@@ -171,7 +173,7 @@ class StoreImporter final : public Importer {
     }
     tx_ = batch_.size() > records_before ? Next(tx_) : tx_;
     batch_bytes_ += bytes;
-    return batch_bytes_ < kImportBatchBytes ? absl::OkStatus() : SendBatch();
+    return absl::OkStatus();
   }
 
   // The target takes this batch while the caller makes the next.

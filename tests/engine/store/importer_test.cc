@@ -107,7 +107,7 @@ TEST(ImporterOnPostgresTest, ALongImportLearnsOfARefusalBeforeItsEndAndCanBeRepe
   ASSERT_OK(support::Sql(database.url,
                          "alter table halo_journal add constraint refusing check (position <> 7)"));
   EXPECT_THAT(add_all(*Importer::Open(database.url, {kNotes}).value()).ToString(),
-              HasSubstr("refusing"));
+              testing::AllOf(HasSubstr("refusing"), testing::Not(HasSubstr(": write "))));
 
   ASSERT_OK(support::Sql(database.url, "alter table halo_journal drop constraint refusing"));
   ASSERT_OK_AND_ASSIGN(const auto importer, Importer::Open(database.url, {kNotes}));
