@@ -17,8 +17,12 @@ absl::Status CheckAuthors(const std::vector<AuditLine>& lost,
              (line.what.action == "logout" && what == Denial{kSessionAction, line.actor}) ||
              (line.what.action == "device.enroll" && what.action == "enrollment.use");
     };
-    if (entry.actor == kRecoveryActor && what.action != "history.lost" &&
-        what.action != "killswitch.version" && std::ranges::none_of(lost, is_original)) {
+    // The soak confirms each restore in the database, and a replica that holds it audits that.
+    const bool is_bookkeeping = what.action == "history.lost" ||
+                                what.action == "killswitch.version" ||
+                                what.action == "recovery.confirm";
+    if (entry.actor == kRecoveryActor && !is_bookkeeping &&
+        std::ranges::none_of(lost, is_original)) {
       return absl::DataLossError("the recovery has `" + what.Text() + "`, which nobody asked for");
     }
   }

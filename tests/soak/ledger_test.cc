@@ -78,6 +78,7 @@ TEST_F(SoakLedgerTest, EachRepeatedDenialHasAnAuthor) {
   const std::vector<AuditLine> lost = {{"operator", kill.what}, {"c", {"logout", ""}}};
   EXPECT_TRUE(CheckAuthors(lost, {kill, {kRecoveryActor, {kSessionAction, "c"}}}).ok());
   EXPECT_TRUE(CheckAuthors(lost, {{"operator", device.what}}).ok());
+  EXPECT_TRUE(CheckAuthors(lost, {{kRecoveryActor, {"recovery.confirm", ""}}}).ok());
   EXPECT_FALSE(CheckAuthors(lost, {{kRecoveryActor, {kSessionAction, "d"}}}).ok());
   EXPECT_EQ(engine::MessageOf(CheckAuthors(lost, {kill, device})),
             "the recovery has `device.revoke b`, which nobody asked for");
