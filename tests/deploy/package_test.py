@@ -110,9 +110,10 @@ class PackageTest(PackageCase):
                     "-Wl,--no-whole-archive $(pkg-config --libs halo-engine)")
         self.assertLessEqual({"CMakeLists.txt", "main.cc", "orders.fbs", "routes.h", "shop.h"},
                              {path.name for path in (docs / "examples/orders").iterdir()})
-        # Each header compiles alone. Three need Boost or FlatBuffers, and the others must not.
+        # Each header compiles alone. Four need Boost, FlatBuffers or GoogleMock; no other may.
         self.inside("sh", "-ec", "g++ -std=c++20 -fsyntax-only $(pkg-config --cflags halo-engine) "
-                    "$(find /usr/include/halo -name '*.h' | grep -vE '/(asio|beast|flat).h')")
+                    "$(find /usr/include/halo -name '*.h' | "
+                    "grep -vE '/(asio|beast|flat|matchers).h')")
 
     def test_unit_is_valid_enabled_and_hardened(self):
         self.install(package())
