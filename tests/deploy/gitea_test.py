@@ -7,6 +7,7 @@ import json
 import os
 import pathlib
 import re
+import secrets
 import shutil
 import signal
 import subprocess
@@ -22,7 +23,7 @@ from gitea_server import eventually, gitea_program, gitea_server
 SETUP, SERVE, COMMANDS = re.findall(r"^```sh\n(.*?)^```",
                                     (ROOT / "docs/control-plane/forges.md").read_text(),
                                     re.MULTILINE | re.DOTALL)
-PEOPLE = "ann", "ben", "dan", "carol"
+TOKENS = {name: secrets.token_hex(32) for name in ("ann", "ben", "dan", "carol")}
 
 
 class Front(http.server.ThreadingHTTPServer):
@@ -75,7 +76,7 @@ class GiteaTest(unittest.TestCase):
         self.home = pathlib.Path(tempfile.mkdtemp(dir=SCRATCH))
         shutil.copy(gitea.token_file, self.home / "forge-token")
         (self.home / "policy").symlink_to(self.repository.checkout)
-        (self.home / "people").write_text("".join(f"{name}:{name * 16}\n" for name in PEOPLE))
+        (self.home / "people").write_text("".join(f"{name}:{TOKENS[name]}\n" for name in TOKENS))
         # The PATH has no gh, and a git that likes to detach its maintenance.
         programs = self.home / "bin"
         programs.mkdir()
@@ -103,7 +104,7 @@ class GiteaTest(unittest.TestCase):
     def post(self, person: str, path: str, **body: object) -> dict[str, Any]:
         with contextlib.closing(http.client.HTTPConnection(self.address)) as halo:
             halo.request("POST", f"/api/v1/{path}", json.dumps(body),
-                         {"Authorization": f"Bearer {person * 16}"})
+                         {"Authorization": f"Bearer {TOKENS[person]}"})
             answer: dict[str, Any] = json.load(halo.getresponse())
         return answer
 
