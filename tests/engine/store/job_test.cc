@@ -221,8 +221,11 @@ TEST_F(LibraryTest, APageDoesNotOverwriteAResetThatCameWhileItWasSent) {
 
 TEST_F(LibraryTest, AJobDropsTheRestOfItsPageAfterARestore) {
   Book("a", {1, 10});
+  // With a named pause the job keeps its lease, and so its page.
   const auto react = [](const Reader& state, const Record& event) {
-    return NumberIn(event) == 10 ? absl::AbortedError("never") : AddToTotal(state, event);
+    return NumberIn(event) == 10
+               ? RetryAfter(std::chrono::milliseconds(50), absl::AbortedError("never"))
+               : AddToTotal(state, event);
   };
   const auto job = store->SubscribeAsLeader("totals", kAccounts, react).value();
   ASSERT_TRUE(support::WaitFor([&] { return !job->status().ok(); }, support::Soon()));
