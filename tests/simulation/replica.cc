@@ -30,7 +30,8 @@ Replica::Replica(std::string label, const std::string& folder, Database& databas
       story_(story) {}
 
 bool Replica::CarryMessage() {
-  const std::uint64_t most_micros = is_flaky && OneIn(16) ? 300'000 : 1000;
+  const std::uint64_t most_micros =
+      (is_slow && OneIn(2)) || (is_flaky && OneIn(16)) ? 300'000 : 1000;
   Sleep(std::chrono::microseconds(1 + Below(most_micros)));
   Observe();
   return !is_cut_off && !(is_flaky && OneIn(60));

@@ -37,6 +37,7 @@ class Replica {
   const std::string name;
   ServerSettings settings;
   bool is_cut_off = false;
+  bool is_slow = false;   // Half of its messages are late.
   bool is_flaky = false;  // Some of its messages are late or dropped.
 
  private:

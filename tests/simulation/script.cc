@@ -26,6 +26,14 @@ void World::RunScript(const std::string& script) {
       }
       Sleep(std::chrono::milliseconds(Below(20)));
       continue;
+    } else if (word == "refill-" + std::to_string(backup + 1) && backup < backups.size()) {
+      // A slow network lets the follower meet the restore while the recovery waits for a reply.
+      replica.is_slow = true;
+      for (const Node* node : {&database_.AddEmpty(), backups[backup]}) {
+        Switch("an empty database, and then a restore", *node);
+        Sleep(std::chrono::milliseconds(2000 + Below(1000)));
+      }
+      replica.is_slow = false;
     } else if (word == "failover") {
       Switch("a failover", *standby);
     } else if (word == "all" || word == "only-a" || word == "only-b") {

@@ -215,6 +215,11 @@ TEST(ScriptedDisasterTest, WaitsForTheOldPrimaryThatReturnsDuringARecovery) {
       {"--seeds", "100", "--script", "cluster backup cluster backup interrupt-1 restore-2"});
 }
 
+TEST(ScriptedDisasterTest, RepeatsADenialIfARestoreFillsAnEmptyDatabaseDuringAComparison) {
+  ExpectClean(
+      {"--seed", "1", "--seeds", "100", "--script", "cluster backup only-a freeze refill-1"});
+}
+
 TEST(ScriptedDisasterTest, KeepsAListedChangeBesideAnUncertainDeletion) {
   ExpectClean({"--seeds", "20", "--script",
                "user backup cluster backup cluster cluster cluster user interrupt-1 restore-2"});

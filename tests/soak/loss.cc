@@ -146,7 +146,8 @@ class Course {
 
   void Record(std::vector<AuditLine> entries, const Ledger& ledger, engine::Duration start) {
     if (const absl::Status audited = ledger.CheckAudit(entries); !audited.ok()) {
-      throw Violation(engine::MessageOf(audited));
+      throw Violation(engine::MessageOf(audited) + "; the newest losses are " +
+                      site_.Get(0, "/api/v1/audit?action=history.lost&limit=2").At("/entries"));
     }
     authors_.Check(entries);
     std::erase_if(entries, [](const AuditLine& entry) { return entry.actor != kRecoveryActor; });

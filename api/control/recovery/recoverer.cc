@@ -95,6 +95,20 @@ class DenialCommand final : public engine::Command {
   const LostWrite& write_;
 };
 
+// A restore that fills an empty database drops no state, so only the store's id shows it. The
+// comparisons with the empty one would take the restored store for a foreign one.
+absl::Status CheckStoreIsCompared(const engine::View& view,
+                                  std::span<const Comparison> comparisons) {
+  RETURN_IF_ERROR(view.refusal);
+  const auto has_same_id = [&view](const Comparison& comparison) {
+    return projections::StoreIdIn(*comparison.now) == projections::StoreIdIn(view);
+  };
+  return GUARD("recovery.compared-store", std::ranges::all_of(comparisons, has_same_id))
+             ? absl::OkStatus()
+             : WithReason(engine::Reason::kRebuilding,
+                          absl::AbortedError("another store has taken the database's place"));
+}
+
 }  // namespace
 
 Recoverer::Recoverer(Store& store, RedoRules rules)
@@ -243,7 +257,7 @@ absl::Status Recoverer::Recover() {
     store_.identity().Decide(compared_drops_, *newest.now, projections::StoreIdIn(*newest.kept),
                              std::ranges::none_of(comparisons, &Comparison::is_foreign));
   }
-  RETURN_IF_ERROR(store_.main().Last()->refusal);
+  RETURN_IF_ERROR(CheckStoreIsCompared(*store_.main().Last(), comparisons));
   RETURN_IF_ERROR(ReadStoreClock());
   RETURN_IF_ERROR(WaiveIfOrdered(comparisons));
   RETURN_IF_ERROR(RecordLosses(comparisons));
