@@ -149,13 +149,12 @@ std::string WithGuards(std::string sql) {
            "'repeatable read') then");
   take_out(GUARD("postgres.guess-not-early", false), "between not_before and expires;",
            "<= expires;");
-  take_out(GUARD("postgres.guess-inserted", false), "inserted_rows >= new_rows", "true");
+  take_out(GUARD("postgres.guess-inserted", false), "inserted >= new_rows", "true");
   take_out(GUARD("postgres.quiet-snapshot", false),
            "is_quiet := ", "is_quiet := quiet_snapshot <> '' or ");
   take_out(GUARD("postgres.quiet-session", false), "pg_backend_pid(), ' ', ", "");
   take_out(GUARD("postgres.barrier", false), "if is_refused then", "if false then");
   take_out(GUARD("postgres.refuses-oldest", false), "= 6 where version = 6;", "= 2 where false;");
-  take_out(GUARD("postgres.rights-passed-on", false), "= 'INSERT'", "is null");
   take_out(GUARD("postgres.catch-up-locks", false) && sql.find("is_quiet") != sql.npos,
            "replace function halo_catch_up(", "replace function halo_unused(");
   take_out(GUARD("postgres.catch-up-files", false), "if 2 > (", "if 0 > (");

@@ -101,7 +101,8 @@ TEST_P(LoginTest, P01C19TheRedirectAndTheCookiesAreComplete) {
               HasSubstr("; Path=/; Max-Age=43200; HttpOnly; Secure; SameSite=Lax"));
   EXPECT_EQ(a().Get("/api/v1/audit?action=login").At("/entries/0/details"),
             R"({"admin":"false","roles":"viewer"})");
-  EXPECT_EQ(RolesOn(a(), {{"Cookie", Begin().cookie.replace(5, 4, "session")}}), kLoggedOut);
+  const std::string begun = Begin().cookie;
+  EXPECT_EQ(RolesOn(a(), {{"Cookie", "halo_session" + begun.substr(begun.find('='))}}), kLoggedOut);
   portal["baseURL"] = "http://127.0.0.1:8080";
   Start();
   EXPECT_THAT(LogIn(a()).Header("set-cookie"), HasSubstr("HttpOnly; SameSite=Lax"));

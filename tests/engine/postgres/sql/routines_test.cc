@@ -60,20 +60,19 @@ TEST_F(RoutinesTest, ARoleWithoutExecuteIsRefusedAndToldTheCure) {
   EXPECT_THAT(Inspect(as_role).value().missing_rights, testing::IsEmpty());
 }
 
+// The preceding release calls it alone. This one has usually taken the lock a statement earlier.
 TEST_F(RoutinesTest, TheLockRoutineReadsWhatTheLastHolderCommitted) {
   auto holder = Prepared("first");
-  const auto other = Open(support::Streams(), OptionsFor(url())).value();
-  auto state = std::async(std::launch::async, [&] {
-    const Question question{.after = support::FromTheStart()};
-    return other->journal().BeginAsking(question, Soon()).value()->Read(question).value();
+  auto last_tx = std::async(std::launch::async, [&] {
+    return Value("select coalesce(max(tx), 0) from halo_lock(10000, '{}', '{}')");
   });
   EXPECT_TRUE(support::WaitFor(
       [&] {
-        return HasLockWaiter() || state.wait_for(Duration::zero()) == std::future_status::ready;
+        return HasLockWaiter() || last_tx.wait_for(Duration::zero()) == std::future_status::ready;
       },
       Soon()));
   EXPECT_OK(holder->Commit(Soon()).why);
-  EXPECT_EQ(state.get().last_tx, Tx{1});
+  EXPECT_EQ(last_tx.get(), "1");
 }
 
 TEST_F(RoutinesTest, ResponsesOfSchema6StayAndNewOnesAreCompressedInTheirRow) {
