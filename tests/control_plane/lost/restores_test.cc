@@ -323,18 +323,17 @@ TEST_P(RunningRecoveryTest, ProvesARemovalByItsOwnRows) {
   const HttpHeaders scim = Bearer("the-idp");
   Start();
   ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
-  // Without its first lineage record, the store counts as one that older releases may write to.
-  Must(a().server->Stop());
-  Must(support::Sql(store->owner_url(), "delete from halo_journal where stream_id = 18"));
-  Start();
   ASSERT_EQ(a().Post(kUnkill).status, 200);
   const std::string user =
       "/scim/v2/Users/" + a().Post("/scim/v2/Users", R"({"userName":"ann"})", scim).At("/id");
   ASSERT_EQ(a().Call({"DELETE", user, "", scim}).status, 204);
-  // The audit lane drops nothing, like one that had not yet read the lost entry.
+  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
+  ASSERT_EQ(a().Post(kUnkill).status, 200);
+  // The store keeps the kill after the lost deletion, so the lineage does not show the fork. The
+  // audit lane drops nothing, like one that had not yet read the lost entries.
   Must(support::Sql(store->owner_url(),
-                    "delete from halo_journal where stream_id <> 1 and tx = "
-                    "(select max(tx) from halo_journal)"));
+                    "delete from halo_journal where stream_id <> 1 and "
+                    "(select max(tx) from halo_journal) - tx in (0, 2)"));
   ASSERT_TRUE(Eventually([&] {
     const Answer recovery = a().Get("/api/v1/recovery");
     return recovery.At("/open") == "true" && recovery.At("/recovering") == "false";
