@@ -262,6 +262,8 @@ TEST_P(LostEnrollmentTest, IsRevokedIfABackupBringsItBackAfterItsUserLeft) {
   ASSERT_EQ(Scim("DELETE", leaver).status, 204);
   ASSERT_EQ(a().Post("/api/v1/users/carol@example.com/revoke-sessions").status, 204);
   Restore(second);
+  // A deleted user's device is refused anyway, so only her return shows that it is revoked.
+  AddUser(kAlice);
   EXPECT_EQ(StatusFor(hers), 401);
   EXPECT_EQ(StatusFor(other), 200);
 }
