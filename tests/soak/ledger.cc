@@ -101,8 +101,11 @@ absl::Status Ledger::CheckAudit(const std::vector<AuditLine>& entries) const {
       return absl::DataLossError(absl::StrFormat(
           "the audit has `%s` by %s, which should have been lost", entry.what.Text(), entry.actor));
     }
-    // A replica that comes later and has seen more raises the kill list's version further.
-    const bool counts = entry.actor == kRecoveryActor && entry.what.action != "killswitch.version";
+    // A replica that comes later and has seen more raises the kill list's version further. Each
+    // replica that finds the order to confirm a restore audits it.
+    const bool counts = entry.actor == kRecoveryActor &&
+                        entry.what.action != "killswitch.version" &&
+                        entry.what.action != "recovery.confirm";
     if (counts && ++again[entry.what.Text()] > 1) {
       return absl::DataLossError("`" + entry.what.Text() + "` was committed again twice");
     }
