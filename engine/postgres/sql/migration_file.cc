@@ -160,7 +160,8 @@ std::string WithGuards(std::string sql) {
   take_out(GUARD("postgres.catch-up-files", false), "if 2 > (", "if 0 > (");
   take_out(GUARD("postgres.lock-routine", false),
            "pg_advisory_xact_lock(locked_journal::integer, 0)", "0");
-  take_out(GUARD("postgres.tails-lock", false), "halo_tails volatile", "halo_tails stable");
+  take_out(GUARD("postgres.tails-lock", false), "volatile as $$\nbegin\n  server_start",
+           "stable as $$\nbegin\n  server_start");
   take_out(GUARD("postgres.no-statistics", false), "set statistics 0", "set statistics -1");
   take_out(GUARD("postgres.statistics-removed", false), "continue when", "continue when true or");
   return sql;
