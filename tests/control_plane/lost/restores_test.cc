@@ -280,6 +280,7 @@ TEST_P(LostEnrollmentTest, ConflictsIfHerLostDepartureIsOlderThanALogout) {
   ASSERT_EQ(a().Post("/api/v1/users/alice@example.com/revoke-sessions").status, 204);
   flags["cache-dir"] = PathOf("cache");
   Restore(Save());
+  AddUser(kAlice);  // While she is deleted, her device is refused anyway.
   ApplyAll();
   EXPECT_EQ(StatusFor(device), 401);
 }
