@@ -181,7 +181,13 @@ VARYING = {
 }
 
 # These differ from the preceding release only, and take the place of an entry above.
+REDONE_AT = ("a lost write has one more member", r',"redone_at":\d+')
 CORRECTED: dict[str, tuple[str, str]] = {
+    f"journal cat {STORE}": REDONE_AT,
+    f"replay {STORE} --print": REDONE_AT,
+    f"doctor --policy-dir . {STORE}": (
+        "the advice for a stuck adapter names another case",
+        FREE_SPACE[1] + "|with an issuer's token|for one tenant only"),
     "restore-backup ../kept/backup.db --data-dir ../restored --create": (
         "the restore waits for a confirmation",
         r', so repeat the kills.*|\nunless a snapshot has.*|"needsConfirmation":true,'),

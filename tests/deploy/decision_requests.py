@@ -221,7 +221,8 @@ class Requests:
                 ("PUT", "{}/statuses", report), ("GET", "{}/statuses", None),
                 ("POST", "{}/nodepools", {"kind": "NodePool", "name": "pool", "spec": {}}),
                 ("DELETE", "{}", None)])
-            tenant = rng.choice(tenants)
+            # Unlike the preceding release, this one takes no report with a tenant's token.
+            tenant = {"X-System": "true"} if method == "PUT" else rng.choice(tenants)
             answer = self.call(path.format(rng.choice(clusters)), body, client | tenant, method)
             self.note("resource", answer.pick("generation", "spec", "labels", "tenancy", "total"),
                       method=method, path=path, body=body, tenant=tenant)

@@ -78,7 +78,8 @@ class Relay(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         # A preview and the change that follows it can have the same path.
-        request = (self.command, self.path)
+        # This build may ask for more fields of the same resources.
+        request = (self.command, re.sub(r"fields=[^&]*", "", self.path))
         key = (request, self.server.requests.count(request))
         self.server.requests.append(request)
         if key not in self.server.answers:
@@ -144,6 +145,9 @@ class ReleasedCommandsTest(unittest.TestCase):
                  "orders.yaml": TOPIC % "orders", "refunds.yaml": TOPIC % "refunds",
                  "kill.pem": private_key("kill"), "workload.pem": private_key("workload"),
                  "credential": requests["live credential"]["headers"]["Authorization"].split()[1]}
+        # This is the changelog's upgrade step for a budget without an action.
+        files["policy/policy.yaml"] = re.sub(r"(limit\w+: \d+)}", r"\1, action: enforce}",
+                                             files["policy/policy.yaml"])
         for name, text in files.items():
             (self.top / name).parent.mkdir(exist_ok=True)
             (self.top / name).write_text(text.replace("$DIR", str(self.top)))
