@@ -168,6 +168,7 @@ REMOVED = {"upgrade", "upgrade status", "upgrade finish"}
 VERSION = ("each release has its own number", r"\d+\.\d+\.\d+")
 GROWS = ("each new flag or field adds to it, so only its start is compared", r"(?s)(?<=.{20}).+")
 FREE_SPACE = ("free space changes by itself", r"\d+ of \d+")
+REDONE_AT = ("a lost write has one more member", r',"redone_at":\d+')
 VARYING = {
     "--version": VERSION,
     "version": VERSION,
@@ -181,7 +182,6 @@ VARYING = {
 }
 
 # These differ from the preceding release only, and take the place of an entry above.
-REDONE_AT = ("a lost write has one more member", r',"redone_at":\d+')
 CORRECTED: dict[str, tuple[str, str]] = {
     f"journal cat {STORE}": REDONE_AT,
     f"replay {STORE} --print": REDONE_AT,
