@@ -10,7 +10,7 @@
 
 namespace engine::inline libhalo {
 
-// What the projections of a table in memory and on disk have in common.
+// A table's projection, in memory or on disk. The importer asks it for faults after each write.
 class ProjectionWithModels : public Projection {
  public:
   // Returns whether an image would now have a failure, a clash, or a refusal of an index or a

@@ -12,7 +12,7 @@ from collections.abc import Iterator
 HEAD = """\
 # The library's reference
 
-This page has the declarations of each [public header](../library/building.md#public-headers), with
+This page has the declarations of [the public headers](../library/building.md#public-headers), with
 their comments. `./dev openapi` generates it from the headers. All names are in the namespace
 `engine`, unless a section names another one. [The first program](../library/embedding.md) is the
 place to begin.
