@@ -28,6 +28,9 @@ class Replica {
   engine::Engine& store() { return *store_; }
   engine::Follower& follower() { return follower_; }
   const engine::postgres::Options& empty_database() const { return empty_database_; }
+  // A committer makes one placed call at a time. Several at once could all wait for the standby,
+  // and leave no connection to reads.
+  engine::Mutex& placing() { return placing_; }
 
   support::Ended Commit(support::ToyBody body, const support::ToyTerms& terms = {});
   // Commits one batch without an optimistic transaction, as under contention. Returns how the last
@@ -45,6 +48,7 @@ class Replica {
   engine::Follower follower_;
   engine::Rebuilder rebuilder_;
   engine::Mutex submitting_;
+  engine::Mutex placing_;
   std::atomic<int> locked_commits_ = 0;
   support::HookedJournal hooked_;
   engine::Committer committer_;

@@ -134,6 +134,7 @@ Answer WriteBeforeFolding(Replica& replica, const Task& task, Deadline deadline)
 
 // The server never places a write, so this one bypasses the committer. It has a retry key.
 Answer WritePlaced(Replica& replica, const Task& task, Deadline deadline) {
+  const engine::MutexLock one_at_a_time(replica.placing());
   engine::Journal& journal = replica.store().journal();
   const auto tails = journal.Tails(deadline);
   if (!tails.ok()) {
