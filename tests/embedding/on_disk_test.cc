@@ -18,9 +18,10 @@ TEST_F(EmbeddingTest, TheProgramWithATableOnDiskPrintsWhatItsPageSays) {
     unset PKG_CONFIG_PATH
     block cmake >CMakeLists.txt
     cmake -B build -G Ninja -DCMAKE_PREFIX_PATH="$PWD/root" >/dev/null
-    ninja -C build -t commands | grep -oP 'libhalo-engine\S*|librocksdb' | xargs
+    cmake --build build >/dev/null
+    build/tickets 'the lift is stuck' 2>log
   )sh"),
-            "libhalo-engine-disk.a libhalo-engine.a librocksdb\n");
+            "T-3: the lift is stuck\n");
 }
 
 TEST_F(EmbeddingTest, NeitherTheServerNorAnotherProgramNeedsRocksDb) {
