@@ -263,8 +263,10 @@ class RunnerTest(unittest.TestCase):
                   {"ids": [ids["Zone/applied"], ids["Zone/deleted"]]})
         site.call("/api/v1/recovery/dismiss", "POST", {"all": True, "reason": "test"})
         until(lambda: site.call(deleted) is None, "the zone is removed again")
-        self.assertCountEqual(self.runs("apply", before + 3)[before:],
-                              [("other", 1), ("applied", 2), ("dismissed", 1)])
+        # A command runs twice if the watch shows the applied write only after it has started.
+        until(lambda: len(set(self.runs("apply")[before:])) >= 3, "both zones are applied")
+        self.assertEqual(set(self.runs("apply")[before:]),
+                         {("other", 1), ("applied", 2), ("dismissed", 1)})
 
     def test_a_delayed_deletion_that_has_finished_since_the_backup_makes_nothing_again(self):
         site = self.site
