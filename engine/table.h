@@ -181,11 +181,11 @@ template <class State>
 struct StateCodec {
   // Only processes with the same version compare their states or share snapshots.
   std::uint16_t version = 1;
-  std::function<std::string(const State&)> save = {};
-  std::function<absl::StatusOr<State>(std::string_view)> load = {};
+  std::function<std::string(const State&)> save{};
+  std::function<absl::StatusOr<State>(std::string_view)> load{};
   // No snapshot is saved unless each state loads as an equal one. The default is State's `==`, if
   // it has one.
-  std::function<bool(const State&, const State&)> equal = {};
+  std::function<bool(const State&, const State&)> equal{};
   // By default only the build that saved the states loads them, and any other build replays the
   // table. With this, all builds that set it and have the same `version` load them. You must then
   // raise `version` whenever the table's function or this codec changes.

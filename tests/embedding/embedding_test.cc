@@ -63,6 +63,17 @@ TEST_F(EmbeddingTest, StatusMacrosNestWithGcc) {
   )sh");
 }
 
+// g++ 12 crashes on this if the member that is left out is declared with `= {}`.
+TEST_F(EmbeddingTest, AFunctionReturnsATableWithACodecInBracesWithGcc) {
+  Install();
+  Shell(R"sh(
+    printf '%s\n' '#include <engine/table.h>' 'int Add(int, std::string_view);' \
+      'std::string Save(int);' 'int Load(std::string_view);' \
+      'engine::EventTable<int> Sums() { return {1, "sums", Add, {.save = Save, .load = Load}}; }' |
+      g++ -std=c++20 -Wall -Wextra -Werror -xc++ -fsyntax-only - $(pkg-config --cflags halo-engine)
+  )sh");
+}
+
 TEST_F(EmbeddingTest, SubprojectNeedsOnlyTheEnginesDependenciesAndInstallsNothing) {
   ConfigureSubproject();
   EXPECT_EQ(Shell("meson introspect build --installed"), "{}\n");
