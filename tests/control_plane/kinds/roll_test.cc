@@ -57,11 +57,18 @@ class KindsHastyRollTest : public Plane {
         Write("config.yaml", "entities: [{kind: Database, plural: databases, required_adapters: [" +
                                  adapters + "]}]");
   }
-  // Returns once the replica has recomputed all conditions by its own file.
+  // Returns once the replica has recomputed all conditions by its own file. Another replica may
+  // already have recomputed them again, and then only the log tells.
   Replica StartAndSettle(const std::string& adapters, const std::string& reconciled) {
     Require(adapters);
+    flags["log-level"] = "info";
     Replica replica = StartAnother();
-    EXPECT_TRUE(Eventually([&] { return CountReconciled(replica) == reconciled; }));
+    const support::Process& process = replica.server->process();
+    EXPECT_TRUE(Eventually([&] {
+      return CountReconciled(replica) == reconciled ||
+             (process.Stdout() + process.Stderr()).find("conditions were recomputed") !=
+                 std::string::npos;
+    }));
     return replica;
   }
   static void Reconcile(const Replica& replica, const std::string& name) {
@@ -89,7 +96,7 @@ TEST_P(KindsHastyRollTest, ItAlsoWaitsIfTheNewReplicaRestarts) {
   newer.server->Kill();
   ASSERT_NE(CountReconciled(older), "0");
   older.server->Kill();
-  StartAndSettle("one, two", "0");
+  EXPECT_EQ(CountReconciled(StartAndSettle("one, two", "0")), "0");
 }
 
 TEST_P(KindsHastyRollTest, AReplicaThatComesAndGoesLeavesNothingJudgedByItsFile) {
