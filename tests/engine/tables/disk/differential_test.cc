@@ -1,6 +1,8 @@
 // A store on disk gives every answer that one in memory gives, through random writes, restarts and
 // restores.
 
+#include <absl/strings/str_format.h>
+
 #include "engine/base/bytes.h"
 #include "engine/past.h"
 #include "tests/engine/tables/disk/fixture.h"
