@@ -1,7 +1,7 @@
 # Halo: one static library per folder, arrows pointing down only (docs/internals/architecture.md):
 # api -> projections -> schemas and engine -> engine/base.
 project('halo', 'cpp',
-  version: '0.7.0',
+  version: '0.8.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
   default_options: ['cpp_std=c++20', 'warning_level=3', 'buildtype=debugoptimized',
