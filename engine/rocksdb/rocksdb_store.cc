@@ -1,5 +1,10 @@
 #include "engine/rocksdb/rocksdb_store.h"
 
+// RocksDB 7 defines its Cache in cache.h, and later versions in this header.
+#if __has_include(<rocksdb/advanced_cache.h>)
+#include <rocksdb/advanced_cache.h>
+#endif
+
 #include "engine/rocksdb/rocksdb_options.h"
 #include "engine/rocksdb/shared_rocksdb.h"
 
