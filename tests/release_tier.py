@@ -48,6 +48,7 @@ PARTS = {
     "services": deploy("Balance*", "CollectorExampleTest.*", "DatabaseTest.*", "EvidenceTest.*",
                        "Gitea*", "RestoreTest.*", "TraefikTest.*", "SoakAdministratorTest.*",
                        "*AsASubproject"),
+    "debian-13": "test debian-13",
     "sweep": "sweep 15",
     "sweep-others": "sweep --tenth 14 newest",
     "soak": "soak",

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The packages that `./dev` needs, and how it installs them. `./dev` sources this file.
-# Names differ between releases; what is listed exists on all three.
+# Names differ between releases; what is listed exists on Debian 12 and 13.
 
 boost_package() {
   local codename=
@@ -90,7 +90,7 @@ missing_packages() {
 # that it is safe while servers run.
 setup() {
   command -v dpkg-query >/dev/null ||
-    die "needs Debian 12, Debian 13 or Ubuntu 24.04: there is no dpkg here"
+    die "needs Debian 12 or 13: there is no dpkg here"
   local missing
   mapfile -t missing < <(missing_packages "$@")
   if ((${#missing[@]} == 0)); then
