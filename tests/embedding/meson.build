@@ -52,7 +52,7 @@ endif
 foreach name, part : {
   'embedding': {'suite': 'e2e', 'depends': [halo_engine_lib, disk_libs, halo, halo_server],
                 'sources': files('cmake_test.cc', 'embedding_test.cc', 'on_disk_test.cc',
-                                 'private_symbols_test.cc')},
+                                 'private_symbols_test.cc', 'released_programs_test.cc')},
   'subproject': {'suite': 'deploy', 'depends': [halo_engine_lib, disk_libs],
                  'sources': files('subproject_test.cc')},
 }

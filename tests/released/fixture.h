@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include <absl/strings/str_format.h>
@@ -78,6 +79,7 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
       ASSERT_OK_AND_ASSIGN(const std::string empty, cluster_->CreateDatabase("released"));
       ASSERT_OK_AND_ASSIGN(
           store_, TestStore::OnCluster(*cluster_, [&](const std::string&) { return empty; }));
+      is_held_ = expected_.as_object().contains("dumps_are_held");
     } else {
       ASSERT_OK_AND_ASSIGN(store_, TestStore::OnFiles());
     }
@@ -111,18 +113,19 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
         {"large_group", "mv kept/large-group data"},
         {"restored", ""},
         {"imported", ""}};
-    // A psql from before August 2025 does not know \restrict. The database stands in for the one
-    // that was dumped, so it must not have that one's note.
+    // A psql from before August 2025 does not know \restrict. Unless its restore is confirmed, the
+    // database stands in for the one that was dumped, so it must not have that one's note.
     const std::string prelude = R"(
+      is_held=$3
       load() {
         zgrep -vE '^\\(un)?restrict ' "$1" | psql -Xq -v ON_ERROR_STOP=1 "$2"
-        psql -Xq -c "delete from halo_epoch where server_start = '-infinity'" "$2"
+        $is_held || psql -Xq -c "delete from halo_epoch where server_start = '-infinity'" "$2"
       }
       [ ! -e "$0/kept.tar.gz" ] || tar --no-same-owner -xzf "$0/kept.tar.gz"
     )";
     ASSERT_OK(support::RunToSuccess(
         {.argv = {"bash", "-eo", "pipefail", "-c", prelude + scripts.at(source), kFolder + release,
-                  store_->url(), further_},
+                  store_->url(), further_, is_held_ ? "true" : "false"},
          .working_directory = PathOf("")},
         engine::Deadline::After(std::chrono::minutes(1))));
     if (source == "imported") {
@@ -179,9 +182,25 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
     ASSERT_OK_AND_ASSIGN(server_, HaloServer::Start(*store_, serve_flags_, "ops",
                                                     support::Program("halo-server"), clock_));
     unproven_ = 0;
+    if (std::exchange(is_held_, false)) {
+      ASSERT_NO_FATAL_FAILURE(ConfirmRestore());
+    }
     // A starved server listens before its policy has loaded and its store has answered.
     ASSERT_TRUE(plane::Eventually([this] { return Get("/readyz").status == 200; }))
         << Get("/readyz").body << server_->process().Stderr();
+  }
+
+  void ConfirmRestore() {
+    ASSERT_TRUE(plane::Eventually([this] {
+      return Get("/readyz").body.find("the store was restored or copied") != std::string::npos;
+    })) << Get("/readyz").body
+        << server_->process().Stderr();
+    ASSERT_OK_AND_ASSIGN(const auto kills,
+                         support::HttpClient(server_->url())
+                             .Call({"GET", "/api/v1/killswitch", "", HaloServer::Admin()}));
+    EXPECT_EQ(kills.status, 503);
+    ++unproven_;
+    Halo({"recover", "confirm", "--reason", "a test", "--yes"});
   }
 
   support::HttpResponse Get(const std::string& path) const {
@@ -273,7 +292,8 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
   std::unique_ptr<TestStore> store_;
   std::vector<std::string> serve_flags_;
   std::unique_ptr<HaloServer> server_;
-  int unproven_ = 0;  // The running server has refused so many requests for lack of a proof.
+  bool is_held_ = false;  // The restore of the dump has yet to be confirmed.
+  int unproven_ = 0;      // The running server has refused so many requests for lack of a proof.
 };
 
 inline std::string NameOf(const testing::TestParamInfo<ReleasedStoreTest::ParamType>& store) {

@@ -14,7 +14,7 @@ using api::JsonValue;
 
 namespace {
 
-// No recorded policy writes `action: warn`, so a budget that only warned had no action.
+// No recorded answer has a budget with `action: warn`, so one that only warned had no action.
 void EnforceBudgetsWithoutAction(JsonValue& value) {
   if (api::JsonObject* object = value.if_object()) {
     if (object->contains("budget") && object->contains("action")) {

@@ -1,5 +1,7 @@
 // Today's programs open the stores of every release (README.md).
 
+#include <array>
+
 #include "api/control/people/cookie.h"
 #include "api/identity/bearer.h"
 #include "engine/base/sha256.h"
@@ -111,24 +113,25 @@ class ReleasedCredentialsTest : public ReleasedStoreTest {
     }
   }
 
-  // The recordings' operator had a token that is now refused as weak. This gives a header the token
-  // that replaces it, and binds the operator's session to that token.
-  std::string WithStrongToken(const std::string& value) const {
-    constexpr std::string_view kWeak = "0123456789abcdef0123456789abcdef";
+  // Gives a header this test's token in the place of the recorded operator's, and binds the
+  // operator's session to that token.
+  std::string WithOwnToken(const std::string& value) const {
+    constexpr std::array<std::string_view, 2> kRecorded = {"0123456789abcdef0123456789abcdef",
+                                                           "7c1e5b9a30d84f62e9a1c47b0d53f8e6"};
     constexpr std::string_view kSession = "halo_session=";
-    const std::string strong = HaloServer::Admin().front().second;
+    const std::string own = HaloServer::Admin().front().second;
     if (!value.starts_with(kSession)) {
-      return value.ends_with(kWeak) ? strong : value;
+      return std::ranges::count(kRecorded, api::BearerToken(value)) > 0 ? own : value;
     }
     const std::string key(api::ViewOf(expected_.at("config").at("session-key")));
     const auto mark_of = [&key](std::string_view token) {
       return api::CookieMac(key, "operator " + engine::Sha256Of(token)).substr(0, 22);
     };
     auto session = api::OpenCookie(value.substr(kSession.size()), key, engine::Timestamp());
-    if (!session || session->operator_mark != mark_of(kWeak)) {
+    if (!session || std::ranges::count(kRecorded, session->operator_mark, mark_of) == 0) {
       return value;
     }
-    session->operator_mark = mark_of(api::BearerToken(strong));
+    session->operator_mark = mark_of(api::BearerToken(own));
     return std::string(kSession) + api::SealCookie(*session, key);
   }
 
@@ -142,7 +145,7 @@ class ReleasedCredentialsTest : public ReleasedStoreTest {
     }
     for (const auto& header : recorded.at("headers").as_object()) {
       request.headers.emplace_back(header.key(),
-                                   WithStrongToken(std::string(api::ViewOf(header.value()))));
+                                   WithOwnToken(std::string(api::ViewOf(header.value()))));
     }
     ASSERT_OK_AND_ASSIGN(const auto response, Send(request));
     EXPECT_EQ(response.status, recorded.at("status").as_int64())

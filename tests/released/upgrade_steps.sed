@@ -1,4 +1,4 @@
-# The changelog's upgrade steps, for the library programs of earlier releases.
+# The changelog's upgrade steps, for the library programs from before 0.7.0.
 
 # 0.7.0: a retry key needs its request.
 s/(\.retry_key = "[^"]*")(}|, \.tenant)/\1, .request = "an invoice"\2/
