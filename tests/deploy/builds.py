@@ -90,7 +90,7 @@ def released_build() -> pathlib.Path:
     """The configured build folder of the preceding release."""
     source = clone(RELEASED_COMMIT)
     run("meson", "setup", "build", "-Doptimization=g", "-Ddebug=false", "-Dwerror=false",
-        "-Dmutants=false", "-Dtests=false", cwd=source)
+        "-Dmutants=false", "-Dtests=false", "-Don_disk=disabled", cwd=source)
     return source / "build"
 
 
@@ -109,7 +109,7 @@ def released_library() -> pathlib.Path:
     """The preceding release's installed library and headers, which are built once per machine."""
     kept = CACHE / "released" / f"{RELEASED_COMMIT}-library"
     if not kept.exists():
-        run("ninja", JOBS, "engine/package/libhalo-engine.a", cwd=released_build())
+        run("ninja", JOBS, "engine/libhalo-engine.a", cwd=released_build())
         run("meson", "install", "--no-rebuild", "--tags=devel", f"--destdir={kept}.new",
             cwd=released_build())
         os.rename(f"{kept}.new", kept)

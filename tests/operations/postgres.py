@@ -100,6 +100,14 @@ class Postgres:
                  "--no-sync", "--no-manifest", "--dbname=sslmode=disable")
 
 
+def start_without_machine(cleanup: contextlib.ExitStack) -> tuple[Postgres, str]:
+    """Returns a new Postgres, and the superuser's URL of an empty database in it."""
+    machine = Machine(scratch(cleanup))
+    machine.etc.mkdir(parents=True)
+    postgres = Postgres(cleanup, machine)
+    return postgres, f"postgresql://postgres@{PRIMARY}:{postgres.port}/postgres"
+
+
 def move_to_postgres(machine: Machine) -> None:
     for block in blocks("Move to Postgres"):
         machine.run(block)
