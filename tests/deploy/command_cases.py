@@ -1,6 +1,7 @@
 """The commands that released_commands_test.py compares, and where their output may differ."""
 
 STORE = "--data-dir ../data"
+PROGRAM_STORE = "--data-dir ../library/files/data"
 
 # Both programs run these in this order, in a checkout and with HALO_SERVER set. A number at the
 # start is the exit code, and `alice` stands for her session instead of the operator's token. The
@@ -11,6 +12,13 @@ store id {STORE}
 store detach {STORE} --reason r --yes
 recover save ../saved
 recover save ../saved {STORE}
+recover confirm --reason r --yes
+recover confirm {STORE} --reason r --yes
+recover waive {STORE} --reason r --yes
+store copy {PROGRAM_STORE} --to-data-dir ../copy
+store reclaim --data-dir ../library/moved/source
+journal cat {PROGRAM_STORE} --stream accounts
+journal mirror {PROGRAM_STORE} --stream accounts --to-database-url-file ../../mirror-url --once
 kinds
 kinds list
 kinds get Database
@@ -52,6 +60,9 @@ diff -f ../../cluster.yaml
 revert cluster cluster-05 --yes
 delete cluster cluster-05 --reason r
 restore cluster cluster-05 --yes
+pause cluster cluster-05 --reason r
+resume cluster cluster-05
+rerun cluster cluster-05
 history cluster cluster-05
 wait cluster cluster-05 --for Reconciled=False --timeout 0
 undo --actor ops --since $START --dry-run
@@ -162,13 +173,12 @@ alice logout
 """.splitlines()
 
 # The preceding release has these commands, and this build does not.
-REMOVED = {"upgrade", "upgrade status", "upgrade finish"}
+REMOVED: set[str] = set()
 
 # These results differ on purpose. Each has its reason, and a pattern for the part that differs.
 VERSION = ("each release has its own number", r"\d+\.\d+\.\d+")
 GROWS = ("each new flag or field adds to it, so only its start is compared", r"(?s)(?<=.{20}).+")
 FREE_SPACE = ("free space changes by itself", r"\d+ of \d+")
-REDONE_AT = ("a lost write has one more member", r',"redone_at":\d+')
 VARYING = {
     "--version": VERSION,
     "version": VERSION,
@@ -182,20 +192,8 @@ VARYING = {
 }
 
 # These differ from the preceding release only, and take the place of an entry above.
-CORRECTED: dict[str, tuple[str, str]] = {
-    f"journal cat {STORE}": REDONE_AT,
-    f"replay {STORE} --print": REDONE_AT,
-    f"doctor --policy-dir . {STORE}": (
-        "the advice for a stuck adapter names another case",
-        FREE_SPACE[1] + "|with an issuer's token|for one tenant only"),
-    "restore-backup ../kept/backup.db --data-dir ../restored --create": (
-        "the restore waits for a confirmation",
-        r', so repeat the kills.*|\nunless a snapshot has.*|"needsConfirmation":true,'),
-    "adapter run broker --kind Topic --server $DIRECT -- sh ../../adapter.sh": (
-        "the script's input has its members in order, and no space before a colon",
-        r'"owner" ?:null,|"reports" ?:\{\},|(?<="targets") '),
-}
+CORRECTED: dict[str, tuple[str, str]] = {}
 
 WRITES_FILES = ("exp (start|pause|conclude)|backup|controller|journal (export|trim)"
                 "|init|login|context|restore-backup|devices enroll"
-                "|store detach|recover save|adapter run")
+                "|store (detach|copy|reclaim)|recover (save|confirm|waive)|adapter run")

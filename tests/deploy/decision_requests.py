@@ -221,8 +221,9 @@ class Requests:
                 ("PUT", "{}/statuses", report), ("GET", "{}/statuses", None),
                 ("POST", "{}/nodepools", {"kind": "NodePool", "name": "pool", "spec": {}}),
                 ("DELETE", "{}", None)])
-            # Unlike the preceding release, this one takes no report with a tenant's token.
-            tenant = {"X-System": "true"} if method == "PUT" else rng.choice(tenants)
+            # Only a system caller's report is accepted, so half of them are sent as one.
+            is_system = method == "PUT" and rng.choice([True, False])
+            tenant = {"X-System": "true"} if is_system else rng.choice(tenants)
             answer = self.call(path.format(rng.choice(clusters)), body, client | tenant, method)
             self.note("resource", answer.pick("generation", "spec", "labels", "tenancy", "total"),
                       method=method, path=path, body=body, tenant=tenant)

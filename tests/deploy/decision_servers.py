@@ -125,10 +125,9 @@ class Server:
                  **(more or {})}
         inherited = {name: value for name, value in os.environ.items()
                      if name == "HALO_MUTANT" or name.endswith("SAN_OPTIONS")}
-        # An older release refuses this command, and makes the store when it starts.
         subprocess.run([programs / "halo-server", "migrate", "--new-store",
                         f"--data-dir={flags['data-dir']}"],
-                       env=dict[str, str](), capture_output=True, check=False)
+                       env=dict[str, str](), capture_output=True, check=True)
         process = cleanup.enter_context(subprocess.Popen(
             [programs / "halo-server", "serve", *(f"--{k}={v}" for k, v in flags.items())],
             cwd=site.root, env={"HOME": str(site.root), **inherited}, stdout=subprocess.PIPE,

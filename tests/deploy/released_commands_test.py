@@ -29,6 +29,7 @@ from command_cases import CASES, CORRECTED, REMOVED, VARYING, WRITES_FILES
 sys.path += [str(ROOT / "tools"), str(ROOT / "tests/operations")]
 from from_help import read_commands  # noqa: E402
 from machine import until  # noqa: E402
+from postgres import start_without_machine  # noqa: E402
 from release import releases  # noqa: E402
 
 ALICE = "alice@example.com"
@@ -122,6 +123,12 @@ def run_adapter(argv, folder, env):
     return subprocess.CompletedProcess(argv, runner.returncode, output + given.read_text(), log)
 
 
+def newest_recorded(name):
+    """A release has recorded only the stores with facts that the one before could not write."""
+    return next(file for commit in releases().values()
+                if (file := ROOT / "tests/released" / commit / name).exists())
+
+
 def parts_of(case):
     code, user, words = re.fullmatch(r"(\d?) ?(alice )?(.*)", case).groups()
     return int(code or 0), bool(user), words
@@ -134,15 +141,15 @@ class ReleasedCommandsTest(unittest.TestCase):
 
     def write_files(self):
         self.top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        # A release that has the formats of the one before has no main store of its own.
-        kept = next(folder for commit in releases().values()
-                    if ((folder := ROOT / "tests/released" / commit) / "files.tar.gz").exists())
+        kept = newest_recorded("files.tar.gz").parent
+        _, mirror_url = start_without_machine(self.enterContext(contextlib.ExitStack()))
         self.recorded = json.loads((kept / "expected.json").read_text())
         requests = self.recorded["files_requests"]
         self.session = requests["live login"]["headers"]["Cookie"].split("=", 1)[1]
         files = {**self.recorded["config"], "policy/next.yaml": ROLLOUT, "admins": f"ops:{TOKEN}",
                  "cluster.yaml": CLUSTER, "kind.yaml": KIND, "adapter.sh": ADAPTER,
                  "orders.yaml": TOPIC % "orders", "refunds.yaml": TOPIC % "refunds",
+                 "mirror-url": mirror_url,
                  "kill.pem": private_key("kill"), "workload.pem": private_key("workload"),
                  "credential": requests["live credential"]["headers"]["Authorization"].split()[1]}
         # This is the changelog's upgrade step for a budget without an action.
@@ -154,6 +161,7 @@ class ReleasedCommandsTest(unittest.TestCase):
             (self.top / name).chmod(0o600)
         for archive, folder in (("files", "."), ("files", "fresh"), ("kept", "fresh")):
             shutil.unpack_archive(kept / f"{archive}.tar.gz", self.top / folder)
+        shutil.unpack_archive(newest_recorded("library.tar.gz"), self.top / "fresh")
         shutil.copytree(self.top / "policy", self.top / "fresh/checkout")
         (self.top / "fresh/checkout/old.yaml").write_text(UNMERGED)
 

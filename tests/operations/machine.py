@@ -130,7 +130,6 @@ class Folder(Machine):
         self.site = {"=/": f"={root}/", ":8080": f":{self.port}",
                      "account=halo": f"account={pwd.getpwuid(os.geteuid()).pw_name}"}
         self.environment |= {"PATH": f"{root}/bin:{os.environ['PATH']}", "SERVICE_ROOT": str(root)}
-        # The package's first start leaves an empty store. An older release refuses this command.
-        self.run('halo-server migrate --new-store --data-dir "$data" || true\n'
-                 "systemctl daemon-reload")
+        # The package's first start leaves an empty store.
+        self.run('halo-server migrate --new-store --data-dir "$data"\nsystemctl daemon-reload')
         cleanup.callback(self.run, "systemctl kill --signal=KILL halo")
