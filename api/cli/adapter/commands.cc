@@ -9,7 +9,6 @@
 #include "api/cli/adapter/runner.h"
 #include "api/cli/core/terminal.h"
 #include "api/common/flag.h"
-#include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/common/runner_lease.h"
 #include "engine/base/bytes.h"
@@ -114,20 +113,8 @@ absl::Status CheckMayReport(resources::ResourceClient& client, const Settings& s
 }
 
 // Halo would remove the resources without waiting for `delete`, and the real things would stay.
-absl::Status CheckRequired(resources::ResourceClient& client, const Settings& settings) {
-  std::vector<std::string> required = settings.kind.required_adapters;
-  // A server of 0.6.0 names them only in the definition, which not every caller can read.
-  if (required.empty()) {
-    const JsonValue definition = client.DefinitionOf(settings.kind);
-    if (TextAt(definition, "kind").empty()) {
-      return absl::UnavailableError(
-          absl::StrFormat("the server names no required adapter of the kind %s; add \"%s\" to its "
-                          "required_adapters, or upgrade the server if it is older than 0.7.0",
-                          settings.kind.kind, settings.adapter));
-    }
-    required = NamesAt(definition, "required_adapters");
-  }
-  if (std::ranges::count(required, settings.adapter) == 0) {
+absl::Status CheckRequired(const Settings& settings) {
+  if (std::ranges::count(settings.kind.required_adapters, settings.adapter) == 0) {
     return absl::FailedPreconditionError(
         absl::StrFormat("the kind %s does not require this adapter, so no `delete` would run; add "
                         "\"%s\" to its required_adapters",
@@ -154,7 +141,7 @@ absl::Status Connect(const ServerFlags& server, const std::string& typed_kind,
   settings.kind = *kind;
   settings.lease = RunnerLeaseName(settings.adapter, kind->plural);
   RETURN_IF_ERROR(CheckMayReport(client, settings));
-  return CheckRequired(client, settings);
+  return CheckRequired(settings);
 }
 
 absl::Status RunAdapter(const RunFlags& flags, Format /*format*/, std::ostream& /*out*/) {

@@ -191,11 +191,11 @@ absl::Status CheckBeforeWrite(const ServerFlags& server, const std::string& path
 }  // namespace
 
 absl::Status CheckServerRelease(const JsonValue& document) {
-  static const RE2 too_old(R"(^0\.[0-5]\.)");
+  static const RE2 too_old(R"(^0\.[0-6]\.)");
   if (GUARD_AGAINST("cli.old-server",
                     RE2::PartialMatch(TextAt(document, "info.version"), too_old))) {
     return absl::FailedPreconditionError(
-        "this halo needs halo-server 0.6.0 or newer; upgrade the server first, or use the halo of "
+        "this halo needs halo-server 0.7.0 or newer; upgrade the server first, or use the halo of "
         "the server's release");
   }
   return absl::OkStatus();

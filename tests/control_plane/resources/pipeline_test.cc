@@ -259,7 +259,7 @@ std::string DocumentOfVersion(const std::string& version) {
 TEST_P(PipelineCommandTest, AnOldServerGetsNoWriteExceptKillsAndRevocations) {
   Write("in.yaml", Doc("Channel", "a"));
   // All releases before 0.5.0 have the version 0.1.0.
-  for (const char* version : {"0.1.0", "0.5.0"}) {
+  for (const char* version : {"0.1.0", "0.6.0"}) {
     std::atomic<int> writes = 0;
     const Relay relay(url, DescribingServerAs("200 OK", DocumentOfVersion(version), writes));
     const std::string old = "export HALO_SERVER=" + relay.url() + "; ";
@@ -280,7 +280,7 @@ TEST_P(PipelineCommandTest, AnOldServerGetsNoWriteExceptKillsAndRevocations) {
 TEST_P(PipelineCommandTest, AServerIsTooOldOnlyIfItSaysSo) {
   const std::string create = "halo tokens create ci --role viewer --server ";
   std::atomic<int> writes = 0;
-  for (const char* version : {"0.6.0", "0.10.0", "1.0.0"}) {
+  for (const char* version : {"0.7.0", "0.10.0", "1.0.0"}) {
     const Relay relay(url, DescribingServerAs("200 OK", DocumentOfVersion(version), writes));
     EXPECT_THAT(Sh(create + relay.url()), StartsWith("0 "));
   }
