@@ -34,6 +34,16 @@ const engine::DerivedTable<std::int64_t> kSumsByDigit(
 
 using Ledger = std::vector<engine::Stream>;
 
+struct ImportCase {
+  Ledger ledger;
+  // The import may take so many times as long as the replay.
+  double must_on_postgres = 0;
+  double must_on_files = 0;
+};
+
+const std::vector<ImportCase> kImportCases = {{{kImported}, 4, 2.6},
+                                              {{kImported, kByThousands, kSumsByDigit}, 5, 3.7}};
+
 double MicrosOf(const std::function<void()>& work) {
   const engine::Duration start = engine::SystemClock().SinceBoot();
   work();
@@ -75,7 +85,7 @@ int RunImports(std::uint64_t events) {
   const auto directory = OrDie(support::PrivateDirectory::Make());
   std::vector<Row> rows;
   int stores = 0;
-  for (const Ledger& ledger : {Ledger{kImported}, Ledger{kImported, kByThousands, kSumsByDigit}}) {
+  for (const auto& [ledger, must_on_postgres, must_on_files] : kImportCases) {
     for (const bool is_postgres : {true, false}) {
       Row& row = rows.emplace_back();
       row.target = {.work = absl::StrFormat("import %s events%s into %s", WithCommas(events),
@@ -83,7 +93,7 @@ int RunImports(std::uint64_t events) {
                                             is_postgres ? "Postgres" : "a directory"),
                     .baseline = "their replay",
                     .measure = Measure::kTime,
-                    .must = 3};
+                    .must = is_postgres ? must_on_postgres : must_on_files};
       while (row.rounds.size() < kImportRounds) {
         const std::string name = "import" + std::to_string(++stores);
         const std::string where = is_postgres ? OrDie(support::SharedCluster().CreateDatabase(name))

@@ -49,7 +49,7 @@ constexpr char kKubernetes[] = "three Kubernetes API servers";
 constexpr Route kStraight;
 constexpr Route kPooled = {.is_pooled = true};
 
-// These rows have only aims. Their must is the rate of release 0.5.0, which --against names.
+// These rows have only aims. Their must is the preceding release's rate, which --against names.
 std::vector<Comparison> OfAFleet() {
   const std::string etcd = "three etcd members";
   const auto row = [](std::string work, std::string peer, double aim, auto compare) {
@@ -228,7 +228,8 @@ Results MeasureTables(const Flags& flags) {
   std::vector<Row> fleet = measure(OfAFleet());
   results.AddTable("A fleet's work: three replicas, a pooler, 1 ms, 63 clients", fleet);
   if (!fleet.empty() && flags.effort.other_build.empty()) {
-    results.text += "The musts of these rows need --against with a server of release 0.5.0.\n\n";
+    results.text +=
+        "The musts of these rows need --against with the preceding release's server.\n\n";
     results.has_miss = true;
   }
   const SharedHistory history = NewSharedHistory();

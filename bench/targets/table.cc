@@ -59,7 +59,8 @@ std::vector<Row> AgainstOtherBuild(const std::vector<Row>& rows) {
   std::vector<Row> result;
   for (const Row& row : rows) {
     if (row.rounds.front().other_build) {
-      result.push_back({{row.target.work, "the other build", Measure::kRate, 0.9}, {}});
+      result.push_back(
+          {{row.target.work, "the other build", Measure::kRate, kMustOfOtherBuild}, {}});
       for (const Round& round : row.rounds) {
         result.back().rounds.push_back({round.halo, *round.other_build});
       }

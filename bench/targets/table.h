@@ -12,6 +12,9 @@ namespace bench {
 // is better.
 enum class Measure { kRate, kTime, kCount };
 
+// A rate must reach this share of that of another build, such as the preceding release.
+inline constexpr double kMustOfOtherBuild = 0.9;
+
 // Halo and its baseline, measured one right after the other.
 struct Round {
   double halo = 0;

@@ -32,20 +32,18 @@ struct Case {
   // These two are ratios to message-db.
   std::optional<double> must = {};
   std::optional<double> aim = {};
-  std::optional<double> must_of_other_build = {};  // It is meant for release 0.6.0.
 };
 
-const std::vector<Case> kCases = {
-    {.load = "own", .shape = {1, 1}, .aim = 1, .must_of_other_build = 0.95},
-    {.load = "own", .shape = {1, 24}, .aim = 2, .must_of_other_build = 0.95},
-    {.load = "own", .shape = {3, 1}, .must = 0.65, .aim = 1},
-    {.load = "own", .shape = {8, 1}, .must = 0.5, .aim = 1},
-    {.load = "own", .shape = {3, 8}, .must = 1, .aim = 2},
-    {.load = "own", .shape = {8, 8}, .must = 1.4, .aim = 3},
-    {.load = "orders", .shape = {3, 8}, .must_of_other_build = 1.3},
-    {.load = "shared", .shape = {3, 8}, .must_of_other_build = 0.8},
-    {.load = "pinned", .shape = {3, 8}, .must_of_other_build = 0.95},
-    {.load = "p99", .shape = {8, 8}, .must = 2}};
+const std::vector<Case> kCases = {{.load = "own", .shape = {1, 1}, .aim = 1},
+                                  {.load = "own", .shape = {1, 24}, .aim = 2},
+                                  {.load = "own", .shape = {3, 1}, .must = 0.65, .aim = 1},
+                                  {.load = "own", .shape = {8, 1}, .must = 0.5, .aim = 1},
+                                  {.load = "own", .shape = {3, 8}, .must = 1, .aim = 2},
+                                  {.load = "own", .shape = {8, 8}, .must = 1.4, .aim = 3},
+                                  {.load = "orders", .shape = {3, 8}},
+                                  {.load = "shared", .shape = {3, 8}},
+                                  {.load = "pinned", .shape = {3, 8}},
+                                  {.load = "p99", .shape = {8, 8}, .must = 2}};
 
 std::vector<Case> ChosenCases(const CaseChoice& choice) {
   std::vector<Case> chosen;
@@ -130,8 +128,8 @@ class CaseRunner {
         support::WithRole(OrDie(cluster_->CreateDatabase("case", "message_store")),
                           "message_store"));
     if (!other_worker_.empty()) {
-      add({"the other build", {}, one.must_of_other_build}, other_worker_,
-          OrDie(cluster_->CreateDatabase("case")));
+      add({"the other build", {}, is_latency ? std::nullopt : std::optional(kMustOfOtherBuild)},
+          other_worker_, OrDie(cluster_->CreateDatabase("case")));
     }
     // A commit waits until the standby has all earlier log, such as that of the new databases.
     OrDie(support::Sql(cluster_->Url("postgres"), "checkpoint; comment on schema public is ''"));

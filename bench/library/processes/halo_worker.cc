@@ -1,15 +1,12 @@
-// The worker that writes to a Store. It uses only the library's public headers, so that it also
-// builds against another release (bench/README.md).
+// The worker that writes to a Store.
 
 #include <charconv>
 
-#include "bench/library/processes/release_0_6.h"
+#include <shop.h>
+
 #include "bench/library/processes/worker.h"
 #include "bench/support/or_die.h"
 #include "engine/store.h"
-
-// It comes last, because release_0_6.h must precede it.
-#include <shop.h>
 
 namespace bench {
 namespace {
