@@ -44,7 +44,7 @@ PARTS = {
     "package": deploy("PackageTest.*", "InstallTest.*", "Image*", "RunbookTest.*"),
     "chart": deploy("Chart*"),
     "upgrade": deploy("*UpgradeTest.*", "RollTest.*", "SideBySideTest.*", "UndoBesideTest.*",
-                      "LibraryBarrierTest.*", "ReleasedCommandsTest.*", "SameDecisionsTest.*"),
+                      "LibraryRollTest.*", "ReleasedCommandsTest.*", "SameDecisionsTest.*"),
     "services": deploy("Balance*", "CollectorExampleTest.*", "DatabaseTest.*", "EvidenceTest.*",
                        "Gitea*", "RestoreTest.*", "TraefikTest.*", "SoakAdministratorTest.*",
                        "*AsASubproject"),
