@@ -59,6 +59,9 @@ class Loader : public LoadSink {
   virtual absl::Status ReadJournal(LoadSink& sink) = 0;
   virtual absl::StatusOr<std::int64_t> CountRows(const SideTable& table) = 0;
 
+  // Works as Engine::RaiseBarrier, but takes effect with the commit.
+  virtual absl::Status RaiseBarrier() = 0;
+
   // After kUnknown the store holds either everything or nothing.
   virtual absl::Status Commit() = 0;
 };

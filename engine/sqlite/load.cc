@@ -74,6 +74,10 @@ class SqliteLoader final : public Loader {
     return connection_->Number(std::string("select count(*) from ") + table.name);
   }
 
+  absl::Status RaiseBarrier() override {
+    return RaiseFormat(*connection_, kBarrierFormat).status();
+  }
+
   absl::Status Commit() override {
     RETURN_IF_ERROR(connection_->RunScript("commit; pragma journal_mode = wal"));
     connection_.reset();

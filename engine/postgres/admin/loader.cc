@@ -8,6 +8,7 @@
 #include "engine/postgres/admin/journal_copy.h"
 #include "engine/postgres/admin/long_transaction.h"
 #include "engine/postgres/client/nested_limits.h"
+#include "engine/postgres/journal/barrier.h"
 #include "engine/postgres/pool/session.h"
 #include "engine/postgres/sql/schema.h"
 
@@ -102,6 +103,14 @@ class PostgresLoader final : public Loader {
     ASSIGN_OR_RETURN(const Result count,
                      Run({"", std::string("select count(*) from ") + table.name}));
     return count.Int64(0, 0);
+  }
+
+  absl::Status RaiseBarrier() override {
+    const std::string sql = absl::StrFormat(
+        "update halo_schema_migrations set min_binary_schema = %1$d"
+        " where version = %1$d and min_binary_schema < %1$d",
+        kBarrierSchema);
+    return Run({"", sql}).status();
   }
 
   absl::Status Commit() override {
