@@ -68,6 +68,7 @@ class Stream {
     StreamSpec spec;
     bool holds_events = true;
     bool names_retention = false;  // Otherwise that of `spec` is only the default.
+    bool holds_person_keys = false;
     // `before` is null for a new row. In a derived table, its key need not be the record's.
     std::function<absl::StatusOr<State>(const void* before, std::string_view key, const Record&)>
         evolve = {};
@@ -337,14 +338,17 @@ class StateTable : public Table<State> {
   Change Remove(std::string key) const { return {*this, std::move(key), "", true}; }
 
  private:
+  friend class PersonKeys;
+
   StateTable(StreamSpec spec, std::optional<Duration> retention, const Decode& decode,
-             StateCodec<State> codec)
+             StateCodec<State> codec, bool holds_person_keys = false)
       : Table<State>(
             {.spec = {.id = spec.id,
                       .name = std::move(spec.name),
                       .retention = retention.value_or(std::chrono::days(30))},
              .holds_events = false,
              .names_retention = retention.has_value(),
+             .holds_person_keys = holds_person_keys,
              .needs_place = decode.needs_place},
             [decode](const State* /*before*/, std::string_view /*key*/, const Record& record) {
               return decode(record);

@@ -18,7 +18,7 @@ Compaction::Compaction(Engine& engine, TrustedClock& clock, const CompactionOpti
       roster_(roster),
       options_(options),
       is_own_store_(std::move(is_own_store)),
-      retentions_(engine.key_value(), options.retentions, options.named),
+      retentions_(engine.key_value(), options.retentions, options.named, options.person_keys),
       elector_(engine.leases(),
                {.lease = options.lease,
                 .ttl = options.lease_ttl,
@@ -26,7 +26,7 @@ Compaction::Compaction(Engine& engine, TrustedClock& clock, const CompactionOpti
                 .on_term = std::bind_front(&Roster::AddTerm, &roster),
                 .may_lead = is_own_store_},
                [this](Term& term) { Lead(term); }) {
-  if (!options.named.empty()) {
+  if (!options.named.empty() || !options.person_keys.empty()) {
     recorder_.emplace("retentions", std::chrono::seconds(1),
                       [this] { RecordRetentions().IgnoreError(); });
   }

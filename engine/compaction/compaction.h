@@ -27,6 +27,8 @@ struct CompactionOptions {
   Retentions retentions = {};
   // The store records these for all processes. Zero keeps a stream's records for ever.
   Retentions named = {};
+  // The store marks these streams as tables of person keys.
+  std::vector<StreamId> person_keys = {};
   // Between two runs.
   Duration interval = std::chrono::minutes(1);
   Duration lease_ttl = kDefaultLeaseTtl;
@@ -45,7 +47,7 @@ class Compaction {
       Engine& engine, TrustedClock& clock, const CompactionOptions& options, Roster& roster,
       std::function<bool()> is_own_store = [] { return true; });
 
-  // Records the named retentions now, which otherwise happens within a second. It blocks.
+  // Records the marks and the named retentions now, and not only within a second. It blocks.
   absl::Status RecordRetentions();
   const RetentionRecord& retentions() const { return retentions_; }
 

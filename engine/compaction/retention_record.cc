@@ -2,6 +2,7 @@
 
 #include <charconv>
 
+#include "engine/backend/person_keys_mark.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
@@ -50,6 +51,9 @@ absl::Status RetentionRecord::Save(const Life& life) {
   const MutexLock lock(mutex_);
   if (saved_in_ == life) {
     return absl::OkStatus();
+  }
+  for (const StreamId stream : person_keys_) {
+    RETURN_IF_ERROR(MarkPersonKeys(rows_, stream, Deadline::After(kRetentionRowTimeout)));
   }
   for (const auto& [stream, retention] : named_) {
     ASSIGN_OR_RETURN(const std::optional<Duration> recorded, Recorded(stream));

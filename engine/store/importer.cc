@@ -4,6 +4,7 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/backend/load_checker.h"
+#include "engine/backend/person_keys_mark.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "engine/base/thread.h"
@@ -209,6 +210,14 @@ class StoreImporter final : public Importer {
     record.digest = ChainDigest(Digest::kEmpty, record);
   }
 
+  std::vector<SideRow> KeyValueRows() const {
+    std::vector<SideRow> rows;
+    for (const StreamId keys : PersonKeysIn(declared_)) {
+      rows.push_back({PersonKeysMarkOf(keys), std::string(), std::int64_t{0}, std::monostate()});
+    }
+    return rows;
+  }
+
   absl::Status VerifyAndCommit() {
     AddStoreId();
     RETURN_IF_ERROR(SendBatch());
@@ -216,6 +225,7 @@ class StoreImporter final : public Importer {
       RETURN_IF_ERROR(stream.Finish());
     }
     RETURN_IF_ERROR(AwaitSending());
+    RETURN_IF_ERROR(sent_.AddRows(KeyValueTable(), KeyValueRows()));
     RETURN_IF_ERROR(sent_.VerifyCopy(CatalogueWithOwnLogs(declared_), *target_));
     return target_->Commit();
   }

@@ -104,6 +104,7 @@ absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& o
   Compaction& compaction =
       runtime.StartMaintenance({.retentions = retentions,
                                 .named = NamedRetentions(core->streams()),
+                                .person_keys = PersonKeysIn(core->declared()),
                                 .interval = options.compaction_interval,
                                 .lease_ttl = options.lease_ttl,
                                 .lease = CompactionLease(retentions),

@@ -98,6 +98,16 @@ Catalogue CatalogueWithOwnLogs(const Declarations& declared) {
   return catalogue;
 }
 
+std::vector<StreamId> PersonKeysIn(const Declarations& declared) {
+  std::vector<StreamId> tables;
+  for (const Stream& stream : declared.streams()) {
+    if (stream.definition().holds_person_keys) {
+      tables.push_back(stream.id());
+    }
+  }
+  return tables;
+}
+
 void AddAuditLog(RuntimeSetup& setup) {
   setup.audit.push_back(std::make_unique<AuditVerifier>());
   setup.committer.audit_stream = Store::AuditLog().id();

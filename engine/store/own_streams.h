@@ -23,4 +23,7 @@ absl::StatusOr<Declarations> DeclareWithOwnTables(std::vector<Stream> streams,
                                                   const StoreOptions& options);
 Catalogue CatalogueWithOwnLogs(const Declarations& declared);
 
+// Returns the tables of PersonKeys, which the store marks before it writes a key.
+std::vector<StreamId> PersonKeysIn(const Declarations& declared);
+
 }  // namespace engine::inline libhalo

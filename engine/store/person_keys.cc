@@ -66,10 +66,11 @@ std::optional<std::string> RunCipher(bool seals, std::string_view key, std::stri
 
 // A codec lets the table be saved in snapshots, which a purge removes.
 PersonKeys::PersonKeys(std::uint32_t number, std::string name)
-    : StateTable(number, std::move(name), CheckedPersonKey,
+    : StateTable({StreamId{number}, std::move(name)}, std::nullopt, CheckedPersonKey,
                  {.save = [](const std::string& key) { return key; },
                   .load = CheckedPersonKey,
-                  .reuse_across_builds = true}) {}
+                  .reuse_across_builds = true},
+                 /*holds_person_keys=*/true) {}
 
 absl::StatusOr<std::string> PersonKeys::Seal(const Reader& state, const std::string& person,
                                              std::string_view text, Changes& changes) const {

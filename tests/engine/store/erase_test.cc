@@ -1,5 +1,6 @@
 // Sealed fields, and the erasure of one person.
 
+#include "engine/backend/person_keys_mark.h"
 #include "engine/base/bytes.h"
 #include "tests/engine/store/fixture.h"
 
@@ -88,6 +89,18 @@ TEST_F(EraseTest, AProcessErasesAgainWhatARestoreBringsBack) {
       "update halo_streams set floor = 0, floor_digest = 0, floor_rows = 0, floor_sum = 0");
   ASSERT_TRUE(support::WaitFor([&] { return !JournalHas(key); }, support::Soon()));
   EXPECT_THAT(Texts(), ElementsAre("erased", "Ben"));
+}
+
+TEST_F(EraseTest, TheTableOfKeysIsMarkedAtOpenAndAfterARestore) {
+  const auto marked = [&] {
+    return FindPersonKeys(engine->key_value(), engine->journal().catalogue(), support::Soon())
+        .value_or(std::set<StreamId>());
+  };
+  EXPECT_THAT(marked(), ElementsAre(keys.id()));
+  ASSERT_OK(Note("a", {"Ada"}));
+  Sql("delete from halo_kv where key = 'person-keys/6' and expires_at is null");
+  RestoreTo(1000);
+  EXPECT_TRUE(support::WaitFor([&] { return marked().contains(keys.id()); }, support::Soon()));
 }
 
 // Node.js has sealed these bytes as docs/reference/formats/sealed.md describes.

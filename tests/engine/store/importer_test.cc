@@ -3,6 +3,7 @@
 #include "engine/importer.h"
 
 #include "engine/past.h"
+#include "engine/sqlite/connection.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"
 
@@ -21,6 +22,17 @@ class ImporterTest : public testing::TestWithParam<bool> {
                       : directory->path() + "/" + name;
   }
 
+  // It does not open the store, which would write what the import must have written.
+  std::int64_t Select(const std::string& on_postgres, const std::string& on_sqlite) const {
+    if (GetParam()) {
+      return std::stoll(support::SqlValue(where, on_postgres).value());
+    }
+    return sqlite::Connection::Open(where + "/halo.db", "mode=rw")
+        .value()
+        ->Number(on_sqlite)
+        .value();
+  }
+
   const std::unique_ptr<support::PrivateDirectory> directory =
       support::PrivateDirectory::Make().value();
   const std::string where = NewPlace();
@@ -33,6 +45,7 @@ class ImporterTest : public testing::TestWithParam<bool> {
                                   }};
   const DerivedTable<int> total{kNotes, "total", [](std::string_view) { return "all"; }, AddNumber};
   const std::vector<Stream> streams = {kAccounts, limits, by_limit, kNotes, total};
+  const PersonKeys keys{6, "person-keys"};
 };
 
 TEST_P(ImporterTest, TheStoreHasTheStatesAndPastsOfTheOriginalTimes) {
@@ -89,6 +102,13 @@ TEST_P(ImporterTest, ARefusedWriteIsNamedAndLeavesTheStoreEmpty) {
     EXPECT_EQ(importer->Commit(), refusal);
   }
   EXPECT_EQ(Store::Open(where, streams).value()->Read(limits, "a").value(), 0);
+}
+
+TEST_P(ImporterTest, ItMarksATableOfPersonKeys) {
+  ASSERT_OK(Importer::Open(where, {kLimits, keys}).value()->Commit());
+  EXPECT_EQ(Select("select count(*) from halo_kv where key = 'person-keys/6'",
+                   "select count(*) from halo_kv where key = cast('person-keys/6' as blob)"),
+            1);
 }
 
 TEST(ImporterOnPostgresTest, ALongImportLearnsOfARefusalBeforeItsEndAndCanBeRepeated) {
