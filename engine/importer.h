@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include <concepts>
 #include <memory>
 #include <string>
 #include <vector>
@@ -28,9 +29,21 @@ class Importer {
   // The error begins with the number of the call.
   virtual absl::Status Add(const Changes& changes, Timestamp time, const Metadata& metadata) = 0;
   absl::Status Add(const Changes& changes, Timestamp time) { return Add(changes, time, {}); }
+  // Adds what `decide` returns, and the keys that PersonKeys::Seal makes for it. It works as the
+  // function of Store::Write, but runs exactly once, and may block. It sees the writes so far, and
+  // `time` is its reader's now().
+  template <std::invocable<const Reader&> Function>
+  absl::Status Add(Function&& decide, Timestamp time, const Metadata& metadata = {}) {
+    return AddDecision([&decide](const Reader& state) -> Decision { return decide(state); }, time,
+                       metadata);
+  }
 
   // Reads all back, and commits it. After kUnknown the store has either everything or nothing.
   virtual absl::Status Commit() = 0;
+
+ private:
+  virtual absl::Status AddDecision(const Store::Decide& decide, Timestamp time,
+                                   const Metadata& metadata) = 0;
 };
 
 }  // namespace engine::inline libhalo

@@ -18,8 +18,12 @@ class PersonKeys : public StateTable<std::string> {
  public:
   PersonKeys(std::uint32_t number, std::string name);
 
-  // Returns the sealed bytes, which are 37 more than the text's. Call it in the function of a
-  // write, and return `changes` from that, because it adds a key there if the person has none.
+  // Returns the sealed bytes, which are 37 more than the text's. If the person has no key, it makes
+  // one, which commits with the write or the import whose function has got `state`, even if that
+  // returns no changes. With any other reader, it then fails with kFailedPrecondition.
+  absl::StatusOr<std::string> Seal(const Reader& state, const std::string& person,
+                                   std::string_view text) const;
+  // This one also adds a key that it makes to `changes`. The function need not return that change.
   absl::StatusOr<std::string> Seal(const Reader& state, const std::string& person,
                                    std::string_view text, Changes& changes) const;
 
@@ -27,6 +31,9 @@ class PersonKeys : public StateTable<std::string> {
   // kInvalidArgument for bytes that Seal did not make.
   absl::StatusOr<std::optional<std::string>> Open(const Reader& state, const std::string& person,
                                                   std::string_view sealed) const;
+
+ private:
+  const std::string* FindKey(const Reader& state, const std::string& person) const;
 };
 
 }  // namespace engine::inline libhalo

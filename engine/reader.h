@@ -19,6 +19,8 @@
 
 namespace engine::inline libhalo {
 
+class SealingKeys;
+
 // The keys that Reader::Scan visits, in byte order. An empty text sets no bound.
 struct Range {
   std::string prefix = {};
@@ -131,6 +133,8 @@ class Reader {
   Reader() = default;
 
  private:
+  friend class PersonKeys;
+
   template <class Visit, class... Arguments>
   static bool GoesOn(Visit& visit, const Arguments&... arguments) {
     if constexpr (std::is_void_v<decltype(visit(arguments...))>) {
@@ -150,6 +154,8 @@ class Reader {
                                  std::string_view /*prefix*/) const {
     return 0;
   }
+  // Returns null outside the function of a write or an import.
+  virtual SealingKeys* sealing_keys() const { return nullptr; }
 };
 
 // The function of a read, which takes `const Reader&`. If it returns a Status or a StatusOr, its

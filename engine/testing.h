@@ -27,7 +27,7 @@ class Fixture {
   // Commits the changes as one write. It ends the program if the tables refuse them, because the
   // test would mean nothing.
   void Given(const Changes& changes);
-  // Works as Store::Write, and returns the changes that have committed.
+  // Works as Store::Write, and returns the function's changes once they have committed.
   absl::StatusOr<Changes> When(const Store::Decide& decide);
 
   // Moves the clock on, and returns when no job has anything left to do. That does not include the

@@ -52,7 +52,20 @@ class ImportedStream {
     record.checksum = RowChecksum(record);
     record.digest = ChainDigest(end_.digest(), record);
     end_ = Checkpoint::After(record);
+    image_ = nullptr;
     return AsRefusal(projection_->Apply(records.emplace_back(std::move(record))));
+  }
+
+  StreamView Publish() {
+    if (image_ == nullptr) {
+      image_ = projection_->Publish();
+    }
+    StreamView view;
+    view.stream = table_->stream.id();
+    view.position = end_.position();
+    view.digest = end_.digest();
+    view.image = image_;
+    return view;
   }
 
   // Call it after each write, because an index has only the states that a write leaves.
@@ -94,6 +107,7 @@ class ImportedStream {
   const std::unique_ptr<ProjectionWithModels> projection_;
   absl::flat_hash_map<std::string, Position> newest_;
   Checkpoint end_;
+  std::shared_ptr<const ProjectionImage> image_;  // It is null unless it has all records.
 };
 
 class StoreImporter final : public Importer {
@@ -110,14 +124,8 @@ class StoreImporter final : public Importer {
   }
 
   absl::Status Add(const Changes& changes, Timestamp time, const Metadata& metadata) override {
-    ++calls_;
     RETURN_IF_ERROR(end_);
-    if (const absl::Status added = AddWrite(changes, time, metadata); !added.ok()) {
-      end_ = {added.code(), absl::StrFormat("write %d: %s", calls_, MessageOf(added))};
-    } else if (batch_bytes_ >= kImportBatchBytes) {
-      end_ = SendBatch();  // Its error can be about any earlier write.
-    }
-    return end_;
+    return EndCall(AddWrite(changes, time, metadata));
   }
 
   absl::Status Commit() override {
@@ -128,6 +136,32 @@ class StoreImporter final : public Importer {
   }
 
  private:
+  absl::Status AddDecision(const Store::Decide& decide, Timestamp time,
+                           const Metadata& metadata) override {
+    RETURN_IF_ERROR(end_);
+    const Decision decided = Decide(decide, time);
+    return EndCall(decided.ok() ? AddWrite(*decided, time, metadata) : decided.status());
+  }
+
+  Decision Decide(const Store::Decide& decide, Timestamp time) {
+    View view;
+    for (auto& [id, stream] : streams_) {
+      view.streams.push_back(stream.Publish());
+    }
+    ViewReader state(declared_, view, [time] { return time; });
+    return state.RunDecision(AllowedCalls::kAll, [&] { return decide(state); });
+  }
+
+  absl::Status EndCall(const absl::Status& added) {
+    ++calls_;
+    if (!added.ok()) {
+      end_ = {added.code(), absl::StrFormat("write %d: %s", calls_, MessageOf(added))};
+    } else if (batch_bytes_ >= kImportBatchBytes) {
+      end_ = SendBatch();  // Its error can be about any earlier write.
+    }
+    return end_;
+  }
+
   absl::Status CheckTime(Timestamp time) const {
     if (time < Timestamp()) {
       return absl::InvalidArgumentError("its time lies before 1970");

@@ -2,7 +2,6 @@
 
 #include "engine/person_keys.h"
 
-#include <algorithm>
 #include <array>
 #include <memory>
 
@@ -11,6 +10,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/random.h"
 #include "engine/store/erasures.h"
+#include "engine/tables/sealing_keys.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -72,22 +72,35 @@ PersonKeys::PersonKeys(std::uint32_t number, std::string name)
                   .reuse_across_builds = true},
                  /*holds_person_keys=*/true) {}
 
+const std::string* PersonKeys::FindKey(const Reader& state, const std::string& person) const {
+  const std::string* const stored = state.Find(*this, person);
+  const SealingKeys* const held = state.sealing_keys();
+  return stored != nullptr || held == nullptr ? stored : held->Find(*this, person);
+}
+
+absl::StatusOr<std::string> PersonKeys::Seal(const Reader& state, const std::string& person,
+                                             std::string_view text) const {
+  Changes unused;
+  return Seal(state, person, text, unused);
+}
+
 absl::StatusOr<std::string> PersonKeys::Seal(const Reader& state, const std::string& person,
                                              std::string_view text, Changes& changes) const {
   if (text.size() > kMaxRecordBytes) {
     return absl::InvalidArgumentError("the text is too long for any record");
   }
-  std::string key = state.Get(*this, person);
-  if (key.empty()) {
-    const auto added = std::ranges::find_if(changes, [&](const Change& change) {
-      return change.stream.id() == id() && change.key == person && !change.removes;
-    });
-    if (added == changes.end()) {
-      key = NewRandomBytes(kPersonKeyIdBytes + kSecretBytes);
-      changes.push_back(Put(person, key));
-    } else {
-      ASSIGN_OR_RETURN(key, CheckedPersonKey(added->payload));
-    }
+  const std::string* const found = FindKey(state, person);
+  const std::string key =
+      found != nullptr ? *found : NewRandomBytes(kPersonKeyIdBytes + kSecretBytes);
+  if (SealingKeys* const held = state.sealing_keys()) {
+    held->Note(Put(person, key), /*is_new=*/found == nullptr);
+  } else if (found == nullptr) {
+    return absl::FailedPreconditionError(
+        "the person has no key in " + name() +
+        ", and Seal can make one only in the function of a write or of Importer::Add");
+  }
+  if (found == nullptr) {
+    changes.push_back(Put(person, key));
   }
   const std::string head =
       kSealedFormat + key.substr(0, kPersonKeyIdBytes) + NewRandomBytes(kNonceBytes);
@@ -107,7 +120,7 @@ absl::StatusOr<std::optional<std::string>> PersonKeys::Open(const Reader& state,
     return absl::InvalidArgumentError("the bytes are not sealed");
   }
   // A person who comes back after an erasure has another key.
-  const std::string* key = state.Find(*this, person);
+  const std::string* key = FindKey(state, person);
   if (key == nullptr || !key->starts_with(sealed.substr(1, kPersonKeyIdBytes))) {
     return std::nullopt;
   }

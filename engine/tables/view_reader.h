@@ -8,6 +8,7 @@
 #include <absl/container/flat_hash_map.h>
 
 #include "engine/tables/table_image.h"
+#include "engine/tables/user_code.h"
 #include "engine/write/command.h"
 
 namespace engine::inline libhalo {
@@ -31,6 +32,9 @@ class ViewReader final : public Reader {
   // An accessor cannot fail, so it notes its error here and returns nothing.
   const absl::Status& error() const { return error_; }
 
+  // Runs the embedder's function, and returns its changes with the keys that Seal has made for it.
+  // The first error of its reads comes before its own.
+  Decision RunDecision(AllowedCalls allowed, absl::FunctionRef<Decision()> decide);
   // Runs the embedder's function and adds all its changes or none. Later reads see them,
   // and they get a `tx` of their own. They must leave `spare_bytes` of the transaction free.
   // REQUIRES: this is a write.
@@ -54,6 +58,7 @@ class ViewReader final : public Reader {
                    const StateVisitor& visit) const override;
   std::size_t CountRange(const Stream& of, IndexKey index_key,
                          std::string_view prefix) const override;
+  SealingKeys* sealing_keys() const override { return sealing_keys_; }
 
   // These two return null after an error. The second refuses what has no keys.
   const Place* Locate(const Stream& declared) const;
@@ -94,6 +99,7 @@ class ViewReader final : public Reader {
   mutable std::optional<Timestamp> now_;
   const DecideContext* const context_ = nullptr;
   mutable absl::Status error_;
+  SealingKeys* sealing_keys_ = nullptr;  // They are those of the decision that is running.
   // The keys of these two are facts of the footprint. A null row stands for a missing key.
   mutable absl::flat_hash_map<std::string, TableRowPtr> loaded_;
   std::map<std::string, ChangedRow, std::less<>> changed_;

@@ -7,6 +7,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "engine/tables/metadata_log.h"
+#include "engine/tables/sealing_keys.h"
 #include "engine/tables/unique_indexes.h"
 #include "engine/tables/user_code.h"
 #include "engine/tables/view_reader.h"
@@ -60,15 +61,23 @@ struct ViewReader::Trial {
   std::map<const Place*, std::vector<std::string>> claims = {};
 };
 
-absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide, std::size_t spare_bytes,
-                                const Metadata& metadata) {
+Decision ViewReader::RunDecision(AllowedCalls allowed, absl::FunctionRef<Decision()> decide) {
   Changes changes;
-  const absl::Status decided = RunUserCode(AllowedCalls::kNone, [&]() -> absl::Status {
+  SealingKeys keys;
+  sealing_keys_ = &keys;
+  const absl::Status decided = RunUserCode(allowed, [&]() -> absl::Status {
     ASSIGN_OR_RETURN(changes, decide());
     return absl::OkStatus();
   });
+  sealing_keys_ = nullptr;
   RETURN_IF_ERROR(std::exchange(error_, {}));
   RETURN_IF_ERROR(decided);
+  return std::move(keys).Complete(std::move(changes));
+}
+
+absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide, std::size_t spare_bytes,
+                                const Metadata& metadata) {
+  ASSIGN_OR_RETURN(Changes changes, RunDecision(AllowedCalls::kNone, decide));
   const std::size_t records_before = records_.size();
   const std::size_t bytes_before = bytes_;
   Trial trial{kMaxTransactionBytes - spare_bytes};

@@ -2,6 +2,7 @@
 
 #include "engine/backend/person_keys_mark.h"
 #include "engine/base/bytes.h"
+#include "engine/testing.h"
 #include "tests/engine/store/fixture.h"
 
 namespace engine::inline libhalo {
@@ -11,17 +12,24 @@ class EraseTest : public LibraryTest {
  protected:
   EraseTest() { declared.push_back(keys); }
 
-  // Each event is sealed for the person whom its key names.
+  // An event begins with its person, whose id has one letter.
+  Change Sealed(const Reader& state, const std::string& person, const std::string& text) const {
+    return kNotes.Append(person + keys.Seal(state, person, text).value());
+  }
+
   absl::Status Note(const std::string& person, const std::vector<std::string>& texts) const {
-    const auto decide = [&](const Reader& state) -> Decision {
+    const auto decide = [&](const Reader& state) {
       Changes changes;
       for (const std::string& text : texts) {
-        ASSIGN_OR_RETURN(const std::string sealed, keys.Seal(state, person, text, changes));
-        changes.push_back(kNotes.Append(person + sealed));
+        changes.push_back(Sealed(state, person, text));
       }
       return changes;
     };
     return store->Write(decide).status();
+  }
+
+  std::uint64_t RecordsOfKeys() const {
+    return Raw(store->Query([&](const Reader& state) { return state.End(keys); })->position());
   }
 
   absl::StatusOr<std::optional<std::string>> Open(const std::string& note) const {
@@ -61,6 +69,133 @@ TEST_F(EraseTest, OnlyThatPersonsFieldsAreGoneAndTheyCanComeBack) {
   EXPECT_FALSE(JournalHas(key));
   ASSERT_OK(Note("a", {"Ada Lane 3"}));
   EXPECT_THAT(Texts(), ElementsAre("erased", "erased", "Ben Road 2", "Ada Lane 3"));
+}
+
+TEST_F(EraseTest, ANewKeyCommitsOnceWhetherOrNotItsListIsReturned) {
+  ASSERT_OK(store->Write([&](const Reader& state) {
+    Changes dropped;
+    return Changes{kNotes.Append("a" + keys.Seal(state, "a", "Ada", dropped).value())};
+  }));
+  ASSERT_OK(store->Write([&](const Reader& state) {
+    Changes changes;
+    const std::string sealed = keys.Seal(state, "b", "Ben", changes).value();
+    EXPECT_EQ(changes.size(), 1U);
+    changes.push_back(kNotes.Append("b" + sealed));
+    return changes;
+  }));
+  EXPECT_THAT(Texts(), ElementsAre("Ada", "Ben"));
+  EXPECT_EQ(RecordsOfKeys(), 2U);
+}
+
+TEST_F(EraseTest, AReadSealsOnlyForAPersonWhoHasAKey) {
+  const auto seal = [&](const Reader& state) {
+    Changes changes;
+    return keys.Seal(state, "a", "Ada", changes);
+  };
+  EXPECT_THAT(store->Query(seal),
+              StatusIs(StatusCode::kFailedPrecondition, HasSubstr("function of a write")));
+  ASSERT_OK(Note("a", {""}));
+  EXPECT_EQ(Open("a" + store->Query(seal).value()).value(), "Ada");
+}
+
+// A search of the list for each person would take minutes, so the write would miss its deadline.
+TEST(SealInMemoryTest, OneWriteSealsForTwentyThousandNewPersons) {
+  const PersonKeys keys(6, "person-keys");
+  ASSERT_OK_AND_ASSIGN(const auto store, Store::Open(":memory:", {keys, kNotes}));
+  ASSERT_OK(store->Write([&](const Reader& state) {
+    Changes list(50'000, kNotes.Append(""));
+    std::string fields;
+    for (int i = 0; i < 20'000; ++i) {
+      fields += keys.Seal(state, std::to_string(i), "", list).value();
+    }
+    return Changes{kNotes.Append(fields)};
+  }));
+  const auto count = [&](const Reader& state) { return state.CountPrefix(keys, ""); };
+  EXPECT_EQ(store->Query(count).value(), 20'000U);
+}
+
+TEST_F(EraseTest, ARefusedWriteLeavesNoKey) {
+  EXPECT_FALSE(store
+                   ->Write([&](const Reader& state) -> Decision {
+                     EXPECT_EQ(keys.Open(state, "a", keys.Seal(state, "a", "Ada").value()).value(),
+                               "Ada");
+                     return absl::NotFoundError("no such order");
+                   })
+                   .ok());
+  EXPECT_FALSE(store
+                   ->Write([&](const Reader& state) {
+                     return Changes{Sealed(state, "a", "Ada"), kAccounts.Append("a", "ten")};
+                   })
+                   .ok());
+  EXPECT_EQ(RecordsOfKeys(), 0U);
+}
+
+TEST_F(EraseTest, WritesThatRaceForANewPersonShareOneKey) {
+  ASSERT_EQ(Race(4, [&](int, const Reader& state) { return Changes{Sealed(state, "a", "Ada")}; }),
+            4);
+  EXPECT_THAT(Texts(), ElementsAre("Ada", "Ada", "Ada", "Ada"));
+  EXPECT_EQ(RecordsOfKeys(), 1U);
+}
+
+TEST_F(EraseTest, ASealedResultOpensAlthoughItsWriteHasNoChanges) {
+  const auto seal = [&](const Reader& state) {
+    return Outcome<std::string>{{}, keys.Seal(state, "a", "Ada").value()};
+  };
+  const WriteOptions once = {.retry_key = "order-1", .request = "seal"};
+  ASSERT_OK_AND_ASSIGN(const std::string sealed, store->Execute(seal, once));
+  EXPECT_EQ(Open("a" + sealed).value(), "Ada");
+  EXPECT_EQ(store->Execute(seal, once).value(), sealed);
+}
+
+TEST_F(EraseTest, AWriteThatSealsMayRemoveTheKeyButNotPutAnother) {
+  ASSERT_OK(Note("a", {"Ada"}));
+  for (const std::string person : {"a", "b"}) {
+    const auto seal_and = [&](const Change& change) {
+      return store->Write(
+          [&](const Reader& state) { return Changes{change, Sealed(state, person, "x")}; });
+    };
+    EXPECT_THAT(seal_and(keys.Put(person, std::string(40, 'k'))),
+                StatusIs(StatusCode::kInvalidArgument, HasSubstr("another key")));
+    ASSERT_OK(seal_and(keys.Remove(person)));
+  }
+  EXPECT_THAT(Texts(), ElementsAre("erased", "erased", "erased"));
+  EXPECT_EQ(RecordsOfKeys(), 2U) << "they are the key of a, and its removal";
+}
+
+TEST_F(EraseTest, TheReactionsOfOneTransactionShareAKeyAndARefusedOneLeavesNone) {
+  ASSERT_OK(Commit(*store, {kAccounts.Append("a", "1"), kAccounts.Append("a", "2"),
+                            kAccounts.Append("b", "3")}));
+  const auto react = [&](const Reader& state, const Record& event) -> Decision {
+    const Changes changes = {Sealed(state, event.key, std::string(event.payload.view()))};
+    return event.key == "a" ? Decision(changes) : absl::NotFoundError("no address");
+  };
+  ASSERT_OK_AND_ASSIGN(const auto job, store->SubscribeAsLeader("seal", kAccounts, react));
+  ASSERT_TRUE(support::WaitFor([&] { return absl::IsNotFound(job->status()); }, support::Soon()));
+  EXPECT_THAT(Texts(), ElementsAre("1", "2"));
+  EXPECT_EQ(RecordsOfKeys(), 1U);
+}
+
+TEST(SealInMemoryTest, TheDecisionsOfATestAndOfATimerCommitTheirKeys) {
+  const PersonKeys keys(6, "person-keys");
+  const DueIndex<int> by_time(kLimits, "by-time", [](int) { return std::optional(Timestamp{1}); });
+  test::Fixture fixture({keys, kLimits, by_time, kNotes});
+  const auto note = [&](const Reader& state, std::string_view person) {
+    return kNotes.Append(keys.Seal(state, std::string(person), person).value());
+  };
+  ASSERT_OK_AND_ASSIGN(const Changes changes, fixture.When([&](const Reader& state) {
+    return Changes{note(state, "a"), kLimits.Put("b", "1")};
+  }));
+  EXPECT_EQ(changes.size(), 2U);
+  const auto expire = [&](const Reader& state, std::string_view key, const int& /*limit*/) {
+    return Changes{note(state, key), kLimits.Remove(std::string(key))};
+  };
+  ASSERT_OK_AND_ASSIGN(const auto job, fixture.store().RunWhenDue("expire", by_time, expire));
+  ASSERT_OK(fixture.Advance());
+  ASSERT_OK_AND_ASSIGN(const auto notes, fixture.store().Subscribe(kNotes).Next());
+  EXPECT_OK(fixture.store().Read([&](const Reader& state) {
+    EXPECT_EQ(keys.Open(state, "a", notes.at(0).payload.view()).value(), "a");
+    EXPECT_EQ(keys.Open(state, "b", notes.at(1).payload.view()).value(), "b");
+  }));
 }
 
 TEST_F(EraseTest, ChangedBytesAreRefused) {

@@ -104,6 +104,50 @@ TEST_P(ImporterTest, ARefusedWriteIsNamedAndLeavesTheStoreEmpty) {
   EXPECT_EQ(Store::Open(where, streams).value()->Read(limits, "a").value(), 0);
 }
 
+TEST_P(ImporterTest, AFunctionSeesTheWritesSoFarAndSeals) {
+  const std::vector<Stream> declared = {kAccounts, limits, by_limit, kNotes, keys};
+  ASSERT_OK_AND_ASSIGN(auto importer, Importer::Open(where, declared));
+  ASSERT_OK(importer->Add({limits.Put("ada", "7")}, Day(1)));
+  for (const int day : {1, 2, 3}) {
+    const auto ship = [&](const Reader& state) {
+      EXPECT_EQ(state.now(), Day(day));
+      EXPECT_EQ(Raw(state.End(kNotes).position()), day - 1U);
+      const std::string person(state.KeyOf(by_limit, "7"));
+      const std::string text = std::to_string(state.Get(kAccounts, person));
+      return Changes{kNotes.Append(keys.Seal(state, person, text).value()),
+                     kAccounts.Append(person, "1")};
+    };
+    ASSERT_OK(importer->Add(ship, Day(day)));
+  }
+  ASSERT_OK(importer->Commit());
+  importer.reset();
+
+  ASSERT_OK_AND_ASSIGN(const auto store, Store::Open(where, declared));
+  ASSERT_OK_AND_ASSIGN(const auto notes, store->Subscribe(kNotes).Next());
+  std::string texts;
+  ASSERT_OK(store->Read([&](const Reader& state) {
+    for (const Record& note : notes) {
+      texts += keys.Open(state, "ada", note.payload.view()).value().value_or("erased");
+    }
+  }));
+  EXPECT_EQ(texts, "012");
+}
+
+TEST_P(ImporterTest, AFunctionThatFailsOrMisreadsEndsTheImport) {
+  const std::pair<Store::Decide, const char*> cases[] = {
+      {[](const Reader&) { return absl::NotFoundError("no such order"); }, "no such order"},
+      {[](const Reader&) -> Decision { throw std::runtime_error("torn line"); }, "torn line"},
+      {[&](const Reader& state) { return Changes{kNotes.Append(state.Get(keys, "a"))}; },
+       "person-keys"},
+  };
+  for (const auto& [decide, cause] : cases) {
+    ASSERT_OK_AND_ASSIGN(const auto importer, Importer::Open(where, streams));
+    const absl::Status refusal = importer->Add(decide, Day(1));
+    EXPECT_THAT(refusal.ToString(), testing::AllOf(HasSubstr(": write 1: "), HasSubstr(cause)));
+    EXPECT_EQ(importer->Commit(), refusal);
+  }
+}
+
 TEST_P(ImporterTest, ItMarksATableOfPersonKeys) {
   ASSERT_OK(Importer::Open(where, {kLimits, keys}).value()->Commit());
   EXPECT_EQ(Select("select count(*) from halo_kv where key = 'person-keys/6'",

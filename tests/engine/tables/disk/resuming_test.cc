@@ -76,6 +76,20 @@ TEST_F(ResumingTest, AnImportFoldsItsTablesInATemporaryFolder) {
   EXPECT_TRUE(std::filesystem::is_empty(cache));
 }
 
+TEST_F(ResumingTest, TheFunctionOfAnImportReadsRowsThatLieOnDisk) {
+  setup.memory = std::size_t{1} << 20;
+  ASSERT_OK_AND_ASSIGN(const auto importer, Importer::Open(url, tickets.All(), OptionsOf(tickets)));
+  for (int i = 0; i < 500; ++i) {
+    const auto add = [&](const Reader& state) {
+      EXPECT_EQ(state.KeyOf(tickets.by_label, KeyOfNumber(i / 2)),
+                i == 0 ? "" : KeyOfNumber(i / 2));
+      return Changes{tickets.Append(KeyOfNumber(i), 1, KeyOfNumber(i))};
+    };
+    ASSERT_OK(importer->Add(add, Timestamp{i}));
+  }
+  EXPECT_OK(importer->Commit());
+}
+
 TEST_F(ResumingTest, AnotherBuildResumesOnlyIfAllFunctionsHaveEqualVersions) {
   ASSERT_OK(Fill(*OpenInMemory(tickets), tickets, 10));
   const auto folds_of_next = [&](const TicketRules& first, const TicketRules& next) {
