@@ -168,7 +168,8 @@ class StoreImporter final : public Importer {
     }
     if (!GUARD("library.import-in-order", time >= last_time_)) {
       return absl::InvalidArgumentError(
-          absl::StrFormat("its time %s lies before %s; sort the writes by their times",
+          absl::StrFormat("its time %s lies before %s; keep the old system's order, and give such "
+                          "a write the time of the one before",
                           FormatTimestamp(time), FormatTimestamp(last_time_)));
     }
     // The store's clock never falls, so all later writes would get such a time.

@@ -91,7 +91,7 @@ TEST_P(ImporterTest, ARefusedWriteIsNamedAndLeavesTheStoreEmpty) {
       {limits.Put("b", "13"), Day(2), "unlucky"},
       {kAccounts.Append("", "1"), Day(2), "a key of accounts has 0 bytes"},
       {EventLog(9, "undeclared").Append("1"), Day(2), "undeclared"},
-      {kAccounts.Append("a", "1"), Day(0), "sort the writes"},
+      {kAccounts.Append("a", "1"), Day(0), "the time of the one before"},
       {kAccounts.Append("a", "1"), SystemClock().Now() + std::chrono::hours(1), "after the start"},
   };
   for (const auto& [change, time, cause] : cases) {
