@@ -120,7 +120,7 @@ class StoreImporter final : public Importer {
       RETURN_IF_ERROR(
           streams_.try_emplace(table->stream.id(), table, directory).first->second.Begin());
     }
-    return absl::OkStatus();
+    return target_->RaiseBarrier();
   }
 
   absl::Status Add(const Changes& changes, Timestamp time, const Metadata& metadata) override {

@@ -148,6 +148,17 @@ TEST_P(ImporterTest, AFunctionThatFailsOrMisreadsEndsTheImport) {
   }
 }
 
+TEST_P(ImporterTest, ItRaisesTheBarrierAsOpenDoes) {
+  const auto barrier = [&] {
+    return Select("select max(min_binary_schema) from halo_schema_migrations",
+                  "pragma user_version");
+  };
+  ASSERT_OK(Importer::Open(where, streams).value()->Commit());
+  const std::int64_t imported = barrier();
+  ASSERT_OK(Store::Open(where, streams));
+  EXPECT_EQ(imported, barrier());
+}
+
 TEST_P(ImporterTest, ItMarksATableOfPersonKeys) {
   ASSERT_OK(Importer::Open(where, {kLimits, keys}).value()->Commit());
   EXPECT_EQ(Select("select count(*) from halo_kv where key = 'person-keys/6'",
