@@ -39,6 +39,7 @@ class Importer {
   }
 
   // Reads all back, and commits it. After kUnknown the store has either everything or nothing.
+  // New jobs begin after these records, and their retention counts from the start of the import.
   virtual absl::Status Commit() = 0;
 
  private:

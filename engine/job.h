@@ -28,8 +28,8 @@ class Job {
 };
 
 struct JobOptions {
-  // A job without a checkpoint skips the events that exist, instead of beginning with the first.
-  // Starting it then blocks, and fails as Write does.
+  // A job without a checkpoint skips the events that exist, instead of beginning with the first
+  // that was not imported. Starting it then blocks, and fails as Write does.
   bool starts_at_end = false;
   // After a failure a job pauses for about half a second, and twice as long after each further one,
   // up to this time. It must be 1 ms to 1 day.

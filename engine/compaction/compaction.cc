@@ -61,9 +61,11 @@ void Compaction::RunOnce(Term& term) {
 absl::Status Compaction::Compact(Term& term, Timestamp now) {
   RETURN_IF_ERROR(RecordRetentions());
   ASSIGN_OR_RETURN(const Retentions in_force, retentions_.InForce());
+  Retentions elapsed = in_force;
+  std::erase_if(elapsed, [&](const auto& one) { return now < options_.imported_at + one.second; });
   const auto goes_on = [&term] { return term.valid(); };
   ASSIGN_OR_RETURN(const CompactionReport report,
-                   Compactor(journal_, {.retentions = in_force}).RunAsOf(now, goes_on, kPatience));
+                   Compactor(journal_, {.retentions = elapsed}).RunAsOf(now, goes_on, kPatience));
   removed_ += report.removed;
   if (report.steps > 0) {
     Log(Severity::kInfo, "compacted",

@@ -29,6 +29,8 @@ struct CompactionOptions {
   Retentions named = {};
   // The store marks these streams as tables of person keys.
   std::vector<StreamId> person_keys = {};
+  // The records of an import have older times, but their retention counts from this one.
+  Timestamp imported_at = {};
   // Between two runs.
   Duration interval = std::chrono::minutes(1);
   Duration lease_ttl = kDefaultLeaseTtl;

@@ -10,6 +10,7 @@
 #include "engine/base/thread.h"
 #include "engine/store/backend.h"
 #include "engine/store/call.h"
+#include "engine/store/import_end.h"
 #include "engine/store/own_streams.h"
 #include "engine/tables/disk/disk_projection.h"
 #include "engine/tables/disk/disk_tables.h"
@@ -55,6 +56,8 @@ class ImportedStream {
     image_ = nullptr;
     return AsRefusal(projection_->Apply(records.emplace_back(std::move(record))));
   }
+
+  const Checkpoint& end() const { return end_; }
 
   StreamView Publish() {
     if (image_ == nullptr) {
@@ -246,7 +249,11 @@ class StoreImporter final : public Importer {
   }
 
   std::vector<SideRow> KeyValueRows() const {
-    std::vector<SideRow> rows;
+    ImportEnd end{.at = target_->started_at()};
+    for (const auto& [id, stream] : streams_) {
+      end.streams.Set(id, stream.end());
+    }
+    std::vector<SideRow> rows = {end.ToRow()};
     for (const StreamId keys : PersonKeysIn(declared_)) {
       rows.push_back({PersonKeysMarkOf(keys), std::string(), std::int64_t{0}, std::monostate()});
     }

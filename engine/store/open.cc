@@ -9,6 +9,7 @@
 #include "engine/base/checksum.h"
 #include "engine/store/backend.h"
 #include "engine/store/fetch.h"
+#include "engine/store/import_end.h"
 #include "engine/store/internals.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/padding.h"
@@ -20,6 +21,7 @@ namespace {
 
 constexpr std::size_t kLargestMaxCalls = 1'000'000;
 constexpr Duration kFirstHeartbeatTimeout = std::chrono::seconds(2);
+constexpr Duration kImportEndTimeout = std::chrono::seconds(30);
 
 absl::Status CheckStoreOptions(const StoreOptions& options) {
   for (const auto& [name, value] : {std::pair("timeout", options.timeout),
@@ -101,10 +103,13 @@ absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& o
   }
   runtime.heartbeat().WaitForFirst(Deadline::After(kFirstHeartbeatTimeout));
   const Retentions retentions = DefaultRetentions(catalogue);
+  ASSIGN_OR_RETURN(const ImportEnd imported,
+                   ImportEnd::Read(engine->key_value(), Deadline::After(kImportEndTimeout)));
   Compaction& compaction =
       runtime.StartMaintenance({.retentions = retentions,
                                 .named = NamedRetentions(core->streams()),
                                 .person_keys = PersonKeysIn(core->declared()),
+                                .imported_at = imported.at,
                                 .interval = options.compaction_interval,
                                 .lease_ttl = options.lease_ttl,
                                 .lease = CompactionLease(retentions),

@@ -1,7 +1,10 @@
 #include "engine/store/jobs/job_start.h"
 
+#include <algorithm>
+
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
+#include "engine/store/import_end.h"
 #include "engine/store/jobs/retried_work.h"
 #include "engine/store/jobs/unhandled_events.h"
 #include "engine/store/own_streams.h"
@@ -57,11 +60,13 @@ absl::Status JobStart::StartAtEnd() {
       unhandled.insert(stream.id());
     }
   }
+  ASSIGN_OR_RETURN(const ImportEnd imported,
+                   ImportEnd::Read(core_->runtime().engine().key_value(), core_->NewDeadline()));
   const auto begin = [&](ViewReader& state) {
     skips_through_ = state.view().at;
     RETURN_IF_ERROR(state.Decide([&] { return TakeOver(state); }));
     return stored_.PutUnlessSet(state, [&](const Stream& one) {
-      return unhandled.contains(one.id()) ? Checkpoint() : state.End(one);
+      return unhandled.contains(one.id()) ? imported.streams.Of(one.id()) : state.End(one);
     });
   };
   return CommitWrite(*core_, begin, {}).status();
@@ -106,8 +111,25 @@ absl::StatusOr<bool> JobStart::Prepare(const View& view, const Term& term) {
   if (stored_.IsSet(seen)) {
     return false;
   }
-  RETURN_IF_ERROR(starts_at_end_ ? StartAgain(view, fenced) : Mark(seen));
-  return starts_at_end_;
+  if (!starts_at_end_) {
+    return StartAfterImport(seen, fenced);
+  }
+  RETURN_IF_ERROR(StartAgain(view, fenced));
+  return true;
+}
+
+absl::StatusOr<bool> JobStart::StartAfterImport(const Reader& seen, const WriteOptions& fenced) {
+  ASSIGN_OR_RETURN(const ImportEnd imported, ImportEnd::Read(core_->runtime().engine().key_value(),
+                                                             Deadline::After(kJobWriteTimeout)));
+  RETURN_IF_ERROR(Mark(seen, imported.streams));
+  const auto start_in = [&](const Stream& one) { return imported.streams.Of(one.id()); };
+  if (std::ranges::all_of(stored_.streams,
+                          [&](const Stream& one) { return start_in(one) == Checkpoint(); })) {
+    return false;
+  }
+  const auto begin = [&](ViewReader& state) { return stored_.PutUnlessSet(state, start_in); };
+  RETURN_IF_ERROR(CommitWrite(*core_, begin, fenced).status());
+  return true;
 }
 
 // A restore has taken the job's checkpoint. The events that have come since must not be skipped.
@@ -128,17 +150,18 @@ absl::Status JobStart::StartAgain(const View& view, const WriteOptions& fenced) 
 }
 
 // A job that was renamed without its former name repeats all its work, so the log tells of that.
-absl::Status JobStart::Mark(const Reader& state) {
+absl::Status JobStart::Mark(const Reader& state, const MergedCheckpoint& imported) {
   if (has_marked_) {
     return absl::OkStatus();
   }
   const bool is_first = !std::exchange(has_logged_, true);
   for (const Stream& stream : stored_.streams) {
     const std::string key = stored_.KeyOf(stream);
-    if (const std::uint64_t events = Raw(state.End(stream).position());
-        is_first && events > 0 && state.Find(CheckpointTable(), key) == nullptr) {
+    const std::uint64_t end = Raw(state.End(stream).position());
+    if (const std::uint64_t start = Raw(imported.Of(stream.id()).position());
+        is_first && end > start && state.Find(CheckpointTable(), key) == nullptr) {
       Log(Severity::kInfo, "a new job begins with the events that exist",
-          {{"job", stored_.job}, {"stream", stream.name()}, {"events", events}});
+          {{"job", stored_.job}, {"stream", stream.name()}, {"events", end - start}});
     }
     RETURN_IF_ERROR(core_->runtime().engine().key_value().Put(StartMarkOf(key), "", std::nullopt,
                                                               Deadline::After(kJobWriteTimeout)));

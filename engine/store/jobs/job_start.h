@@ -1,5 +1,6 @@
-// JobStart gives a job its first checkpoint: that of its former name, the end of its streams, or
-// none. A restore can take that away again, so the leader asks before each attempt.
+// JobStart gives a job its first checkpoint: that of its former name, the end of its streams,
+// the end of the store's import, or none. A restore can take that away again, so the leader asks
+// before each attempt.
 
 #pragma once
 
@@ -28,7 +29,9 @@ class JobStart {
   void LookAtFormerJob();
   absl::Status StartAtEnd();
   absl::Status StartAgain(const View& view, const WriteOptions& fenced) const;
-  absl::Status Mark(const Reader& state);
+  // It returns as Prepare does.
+  absl::StatusOr<bool> StartAfterImport(const Reader& seen, const WriteOptions& fenced);
+  absl::Status Mark(const Reader& state, const MergedCheckpoint& imported);
 
   StoreCore* core_;
   StoredCheckpoint stored_;

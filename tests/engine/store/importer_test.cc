@@ -22,6 +22,22 @@ class ImporterTest : public testing::TestWithParam<bool> {
                       : directory->path() + "/" + name;
   }
 
+  void ImportNotes(int count) const {
+    ASSERT_OK_AND_ASSIGN(const auto importer, Importer::Open(where, streams));
+    ASSERT_OK(importer->Add(Changes(count, kNotes.Append("1")), Day(1)));
+    ASSERT_OK(importer->Commit());
+  }
+
+  static Decision Charge(const Reader& /*state*/, const Record& event) {
+    return Changes{kAccounts.Append("fees", std::string(event.payload.view()))};
+  }
+  static int FeesOnceHandled(Store& store, const std::string& job) {
+    const auto end = store.Query([](const Reader& state) { return state.End(kNotes); });
+    EXPECT_TRUE(
+        support::WaitFor([&] { return store.JobCheckpoint(job, kNotes) == end; }, support::Soon()));
+    return store.Read(kAccounts, "fees").value();
+  }
+
   // It does not open the store, which would write what the import must have written.
   std::int64_t Select(const std::string& on_postgres, const std::string& on_sqlite) const {
     if (GetParam()) {
@@ -146,6 +162,52 @@ TEST_P(ImporterTest, AFunctionThatFailsOrMisreadsEndsTheImport) {
     EXPECT_THAT(refusal.ToString(), testing::AllOf(HasSubstr(": write 1: "), HasSubstr(cause)));
     EXPECT_EQ(importer->Commit(), refusal);
   }
+}
+
+TEST_P(ImporterTest, ANewJobBeginsWhereTheImportEndedUnlessItIsReset) {
+  ImportNotes(1000);
+  ASSERT_OK_AND_ASSIGN(const auto store, Store::Open(where, streams));
+  ASSERT_OK(Commit(*store, {kNotes.Append("5")}));
+  ASSERT_OK_AND_ASSIGN(auto job, store->SubscribeAsLeader("fees", kNotes, Charge));
+  EXPECT_EQ(FeesOnceHandled(*store, "fees"), 5);
+
+  // The import has no event of the accounts, so this job gets all of those.
+  std::atomic<int> sent = 0;
+  const auto send = [&](const Record& /*event*/, Term& /*term*/) {
+    ++sent;
+    return absl::OkStatus();
+  };
+  ASSERT_OK_AND_ASSIGN(auto outbox, store->RunOutbox("mail", {kAccounts, kNotes}, send));
+  ASSERT_TRUE(support::WaitFor([&] { return sent >= 2; }, support::Soon()));
+  FeesOnceHandled(*store, "mail");
+  outbox.reset();
+  EXPECT_EQ(sent, 2);
+
+  job.reset();
+  ASSERT_OK(store->ResetJob("fees", kNotes));
+  ASSERT_OK_AND_ASSIGN(job, store->SubscribeAsLeader("fees", kNotes, Charge));
+  EXPECT_EQ(FeesOnceHandled(*store, "fees"), 1010);
+}
+
+TEST_P(ImporterTest, TheRetentionOfImportedRecordsCountsFromTheImport) {
+  const StateTable<int> brief(4, "brief", NumberIn, std::chrono::milliseconds(1));
+  ASSERT_OK_AND_ASSIGN(auto importer, Importer::Open(where, {kLimits, brief}));
+  for (int day = 0; day < 50; ++day) {
+    ASSERT_OK(importer->Add({kLimits.Put("a", "1"), brief.Put("a", "1")}, Day(day)));
+  }
+  ASSERT_OK(importer->Commit());
+  importer.reset();
+
+  // A run compacts the tables in the order of their numbers.
+  ASSERT_OK_AND_ASSIGN(const auto store,
+                       Store::Open(where, {kLimits, brief},
+                                   {.compaction_interval = std::chrono::milliseconds(50),
+                                    .confirmed_time = SystemClock().Now()}));
+  const auto versions = [&](const Stream& table) {
+    return store->History(table, "a").value_or(std::vector<Record>()).size();
+  };
+  ASSERT_TRUE(support::WaitFor([&] { return versions(brief) == 1; }, support::Soon()));
+  EXPECT_EQ(versions(kLimits), 50U);
 }
 
 TEST_P(ImporterTest, ItRaisesTheBarrierAsOpenDoes) {
