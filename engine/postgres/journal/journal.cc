@@ -10,6 +10,7 @@
 #include "engine/postgres/journal/optimistic.h"
 #include "engine/postgres/journal/placed.h"
 #include "engine/postgres/journal/scan.h"
+#include "engine/postgres/journal/stored_tails.h"
 #include "engine/postgres/journal/transaction.h"
 #include "engine/postgres/pool/incarnation.h"
 #include "engine/postgres/sql/ask.h"
@@ -134,7 +135,7 @@ absl::StatusOr<Result> PostgresJournal::AskForRows(const Statement& statement, S
   return result;
 }
 
-absl::StatusOr<std::vector<StreamTail>> PostgresJournal::Tails(Deadline deadline) {
+absl::StatusOr<AllTails> PostgresJournal::ReadAllTails(Deadline deadline) {
   const Deadline bounded = Bounded(deadline);
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kShared, bounded));
   const Duration sent = SystemClock().SinceBoot();
@@ -147,7 +148,22 @@ absl::StatusOr<std::vector<StreamTail>> PostgresJournal::Tails(Deadline deadline
   lives_.NoteLastTx(all->origin, all->last_tx);
   guesser_.SawClock(all->origin, {sent, all->clock, SystemClock().SinceBoot()});
   guesser_.SawEnds(*all);
-  return std::move(all->tails);
+  return all;
+}
+
+absl::StatusOr<std::vector<StreamTail>> PostgresJournal::Tails(Deadline deadline) {
+  ASSIGN_OR_RETURN(AllTails all, ReadAllTails(deadline));
+  return std::move(all.tails);
+}
+
+absl::StatusOr<std::vector<StreamTail>> TailsOfStoredStreams(Journal& journal, Deadline deadline) {
+  auto* const postgres = dynamic_cast<PostgresJournal*>(&journal);
+  if (postgres == nullptr) {
+    return journal.Tails(deadline);
+  }
+  ASSIGN_OR_RETURN(AllTails all, postgres->ReadAllTails(deadline));
+  all.tails.insert(all.tails.end(), all.unknown_tails.begin(), all.unknown_tails.end());
+  return std::move(all.tails);
 }
 
 absl::StatusOr<Floor> PostgresJournal::Compact(const CompactionStep& step, Deadline deadline) {

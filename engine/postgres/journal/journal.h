@@ -33,6 +33,8 @@ class PostgresJournal final : public Journal {
   Guesser& guesser() { return guesser_; }
   // Removes the hashes of keys that placed writes have stored. Blocks.
   absl::Status ClearFacts(Deadline deadline);
+  // Tails returns the catalogue's part of this. Blocks.
+  absl::StatusOr<AllTails> ReadAllTails(Deadline deadline);
 
   const Catalogue& catalogue() const override { return catalogue_; }
   absl::StatusOr<std::unique_ptr<Transaction>> Begin(Deadline deadline) override;
