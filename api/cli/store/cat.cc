@@ -14,7 +14,6 @@
 #include "api/cli/core/terminal.h"
 #include "api/cli/store/commands.h"
 #include "api/cli/store/follow.h"
-#include "api/cli/store/ordered_rows.h"
 #include "api/cli/store/print.h"
 #include "api/cli/store/row_printer.h"
 #include "api/cli/store/storage.h"
@@ -29,7 +28,6 @@
 namespace api::cli {
 namespace {
 
-using engine::Deadline;
 using engine::Record;
 using engine::StreamSpec;
 
@@ -57,14 +55,18 @@ class CatPlaces {
     if (ends.empty()) {
       return absl::NotFoundError("there is no stream " + flags_.stream);
     }
-    if (places_.empty()) {
+    const bool is_start = places_.empty();
+    if (is_start) {
       const auto position = [](const NamedEnd& named) { return named.end.position(); };
       RETURN_IF_ERROR(range_.CheckBeginsBy(position(std::ranges::max(ends, {}, position))));
     }
     for (const auto& [stream, end] : ends) {
       if (std::ranges::find(places_, stream, &StreamPlace::stream) == places_.end()) {
         RecordRange range = range_;
-        range.first = flags_.tail && !flags_.from ? Raw(end.position()) + 1 : range.first;
+        // All records of a stream that appears later are new.
+        if (is_start && flags_.tail && !flags_.from) {
+          range.first = Raw(end.position()) + 1;
+        }
         places_.emplace_back(stream, range);
       }
     }
@@ -99,21 +101,20 @@ class CatPlaces {
 };
 
 // It asks one question if nothing is new, however many streams there are.
-absl::Status CatStoredStreams(engine::Journal& journal, RowPrinter& printer, CatPlaces& places,
+absl::Status CatStoredStreams(FollowedStore& store, RowPrinter& printer, CatPlaces& places,
                               std::ostream& out) {
-  ASSIGN_OR_RETURN(const auto tails, journal.Tails(Deadline::Infinite()));
+  ASSIGN_OR_RETURN(const auto tails, store.Tails());
   std::vector<NamedEnd> ends;
-  for (const StreamSpec& spec : journal.catalogue()) {
+  for (const StreamSpec& spec : store.catalogue()) {
     ends.push_back({spec.name, EndOfStream(tails, spec.id)});
   }
   RETURN_IF_ERROR(places.TakeEnds(std::move(ends)));
   const auto print_page = [&](StreamPlace& place) -> absl::Status {
-    ASSIGN_OR_RETURN(const StreamSpec spec, FindStream(journal.catalogue(), place.stream()));
-    ASSIGN_OR_RETURN(const std::vector<Record> rows,
-                     ReadPageWithMetadata(journal, spec.id, place.next()));
+    ASSIGN_OR_RETURN(const StreamSpec spec, FindStream(store.catalogue(), place.stream()));
+    ASSIGN_OR_RETURN(const std::vector<Record> rows, store.ReadPage(spec.id, place.next()));
     return place.TakePage(rows, [&](const Record& row) -> absl::Status {
       RETURN_IF_ERROR(CheckRow(row, spec.name));
-      ASSIGN_OR_RETURN(const std::string line, printer.Line(row, spec.name));
+      ASSIGN_OR_RETURN(const std::string line, printer.Line(store, row));
       out << PrintableJson(line) << "\n";
       return absl::OkStatus();
     });
@@ -221,13 +222,14 @@ absl::Status JournalCat(const CatFlags& flags, std::ostream& out) {
   }
   ASSIGN_OR_RETURN(CatPlaces places, CatPlaces::Make(flags));
   std::optional<RowPrinter> printer;
-  const auto print_news = [&](engine::Journal& journal) -> absl::Status {
+  FollowedStore store(flags.store);
+  const auto print_news = [&]() -> absl::Status {
     if (!printer) {
-      ASSIGN_OR_RETURN(printer, RowPrinter::Make(flags, journal.catalogue()));
+      ASSIGN_OR_RETURN(printer, RowPrinter::Make(flags, store.catalogue()));
     }
-    return CatStoredStreams(journal, *printer, places, out);
+    return CatStoredStreams(store, *printer, places, out);
   };
-  RETURN_IF_ERROR(FollowStore(flags.store, print_news, [&] { return places.WaitsForMore(out); }));
+  RETURN_IF_ERROR(store.Follow(print_news, [&] { return places.WaitsForMore(out); }));
   return printer->CheckAllFitted();
 }
 

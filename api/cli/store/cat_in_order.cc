@@ -1,5 +1,6 @@
 // `halo journal cat --in-order`.
 
+#include <set>
 #include <sstream>
 
 #include "api/cli/store/cat.h"
@@ -18,7 +19,7 @@ namespace {
 constexpr char kPartialCheckpoint[] = "partial";
 
 // Chooses the streams of `--in-order`. By default those are a program's streams of events, because
-// a purge would make the reader begin again, and a table of persons' keys must not spread.
+// a purge would make the reader begin again.
 class OrderedStreams {
  public:
   static absl::StatusOr<OrderedStreams> Make(const CatFlags& flags,
@@ -33,6 +34,7 @@ class OrderedStreams {
           "start");
     }
     OrderedStreams made;
+    made.are_named_ = !flags.stream.empty();
     ASSIGN_OR_RETURN(const auto after,
                      engine::MergedCheckpoint::Parse(flags.from.value_or("start")));
     std::istringstream names(flags.stream);
@@ -43,8 +45,7 @@ class OrderedStreams {
     for (const engine::StreamSpec& spec : flags.stream.empty() ? catalogue : engine::Catalogue()) {
       if (after.streams().contains(spec.id)) {
         made.rows_.Add(spec, after.Of(spec.id));
-      } else if (!spec.name.starts_with(engine::kOwnStreamPrefix)) {
-        made.undecided_.push_back(spec);
+        made.decided_.insert(spec.id);
       }
     }
     if (made.rows_.checkpoint() != after) {
@@ -57,28 +58,32 @@ class OrderedStreams {
   // Only its records say whether a stream holds states.
   absl::StatusOr<OrderedRows*> RowsAt(engine::Journal& journal,
                                       std::span<const engine::StreamTail> tails) {
-    for (auto spec = undecided_.begin(); spec != undecided_.end();) {
-      const engine::Position end = TailOf(tails, spec->id).position;
-      if (end == engine::Position::kBeforeFirst) {
-        ++spec;
+    if (are_named_) {
+      return &rows_;
+    }
+    for (const engine::StreamSpec& spec : journal.catalogue()) {
+      const engine::Position end = TailOf(tails, spec.id).position;
+      if (end == engine::Position::kBeforeFirst || decided_.contains(spec.id) ||
+          spec.name.starts_with(engine::kOwnStreamPrefix)) {
         continue;
       }
       ASSIGN_OR_RETURN(const auto last,
-                       journal.ReadStream(spec->id, end, 1, engine::Deadline::Infinite()));
+                       journal.ReadStream(spec.id, end, 1, engine::Deadline::Infinite()));
       if (last.empty()) {
-        return absl::AbortedError("history changed: stream " + spec->name + " has lost records");
+        return absl::AbortedError("history changed: stream " + spec.name + " has lost records");
       }
       if ((last.front().flags & engine::kStateRecord) == 0) {
-        rows_.Add(*spec, {});
+        rows_.Add(spec, {});
       }
-      spec = undecided_.erase(spec);
+      decided_.insert(spec.id);
     }
     return &rows_;
   }
 
  private:
   OrderedRows rows_;
-  engine::Catalogue undecided_;
+  bool are_named_ = false;
+  std::set<engine::StreamId> decided_;
 };
 
 }  // namespace
@@ -86,26 +91,26 @@ class OrderedStreams {
 absl::Status CatInOrder(const CatFlags& flags, std::ostream& out) {
   std::optional<RowPrinter> printer;
   OrderedStreams streams;
-  const auto print_news = [&](engine::Journal& journal) -> absl::Status {
+  FollowedStore store(flags.store);
+  const auto print_news = [&]() -> absl::Status {
     if (!printer) {
-      ASSIGN_OR_RETURN(printer, RowPrinter::Make(flags, journal.catalogue()));
-      ASSIGN_OR_RETURN(streams, OrderedStreams::Make(flags, journal.catalogue()));
+      ASSIGN_OR_RETURN(printer, RowPrinter::Make(flags, store.catalogue()));
+      ASSIGN_OR_RETURN(streams, OrderedStreams::Make(flags, store.catalogue()));
     }
-    ASSIGN_OR_RETURN(const auto tails, journal.Tails(engine::Deadline::Infinite()));
-    ASSIGN_OR_RETURN(OrderedRows* const rows, streams.RowsAt(journal, tails));
+    ASSIGN_OR_RETURN(const auto tails, store.Tails());
+    ASSIGN_OR_RETURN(OrderedRows* const rows, streams.RowsAt(store.journal(), tails));
     const auto print = [&](const engine::Record& row) -> absl::StatusOr<bool> {
-      ASSIGN_OR_RETURN(std::string line,
-                       printer->Line(row, NameOf(journal.catalogue(), row.stream)));
+      ASSIGN_OR_RETURN(std::string line, printer->Line(store, row));
       const std::string checkpoint =
           rows->is_below_a_floor() ? kPartialCheckpoint : rows->checkpoint().ToString();
       line.insert(1, R"("checkpoint":")" + checkpoint + R"(",)");
       return (out << PrintableJson(line) << "\n").good();
     };
-    const absl::Status printed = rows->Read(journal, tails, print).status();
+    const absl::Status printed = rows->Read(store, tails, print).status();
     out.flush();
     return printed;
   };
-  RETURN_IF_ERROR(FollowStore(flags.store, print_news, [&] { return flags.follow && out.good(); }));
+  RETURN_IF_ERROR(store.Follow(print_news, [&] { return flags.follow && out.good(); }));
   return printer->CheckAllFitted();
 }
 

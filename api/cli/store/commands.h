@@ -91,7 +91,8 @@ struct ExportFlags {
   std::optional<std::uint64_t> to;
 };
 // Writes a stream's records to a file, one JSON object a line, with everything that their
-// checksums are taken over; nothing is masked. The file is there whole and durable, or not at all.
+// checksums are taken over; nothing is masked, but a person's key is withheld. The file is there
+// whole and durable, or not at all.
 // Fails with kFailedPrecondition when it is there already, with kDataLoss for a damaged row, and
 // as JournalCat does for a wrong range or a changed history.
 absl::Status JournalExport(const ExportFlags& flags, Format format, std::ostream& out);

@@ -8,10 +8,12 @@
 #include "api/cli/core/terminal.h"
 #include "api/cli/store/event_tables.h"
 #include "api/cli/store/follow.h"
+#include "api/cli/store/mirror_repair.h"
 #include "api/cli/store/ordered_rows.h"
 #include "api/cli/store/print.h"
 #include "api/cli/store/row_printer.h"
 #include "api/cli/store/store.h"
+#include "engine/backend/person_keys_mark.h"
 #include "engine/base/await.h"
 #include "engine/base/backoff.h"
 #include "engine/base/status_macros.h"
@@ -21,7 +23,12 @@ namespace {
 
 constexpr std::size_t kMirroredBytesOfStatement = std::size_t{1} << 20;
 constexpr std::size_t kMirroredBytesOfCommit = std::size_t{32} << 20;
-constexpr engine::Duration kLongestMirrorPause = std::chrono::seconds(10);
+
+// The row of halo_events.streams whose name ends so says with which schema a stream's records were
+// decoded, and up to where. It is no column, because the role may lack the right to add one.
+constexpr char kDecodingSuffix[] = "/schema";
+
+using MirroredStreams = std::map<std::string, MirroredStream>;
 
 struct EventMirrorFlags : CatFlags {
   std::vector<std::string> streams = {};
@@ -39,64 +46,22 @@ bool HasZeroCharacter(std::string_view json) {
   return false;
 }
 
-// Returns the newest place that the mirror shares with the journal, whose stream ends at `tail`.
-// Compaction leaves gaps, so a compacted stream that has lost its place shares none.
-absl::StatusOr<engine::Checkpoint> SharedPlace(engine::Journal& journal,
-                                               const engine::StreamSpec& spec,
-                                               const engine::StreamTail& tail, EventTables& tables,
-                                               const MirroredStream& mirrored) {
-  const auto is_in_journal = [&](engine::Checkpoint place) -> absl::StatusOr<bool> {
-    ASSIGN_OR_RETURN(const auto rows, journal.ReadStream(spec.id, place.position(), 1,
-                                                         engine::Deadline::Infinite()));
-    return !rows.empty() && engine::Checkpoint::After(rows.front()) == place;
-  };
-  if (mirrored.after == engine::Checkpoint()) {
-    return mirrored.after;
-  }
-  ASSIGN_OR_RETURN(const bool is_kept, is_in_journal(mirrored.after));
-  if (is_kept || tail.floor != engine::Floor() || mirrored.floor != engine::Floor()) {
-    return is_kept ? mirrored.after : engine::Checkpoint();
-  }
-  engine::Checkpoint shared;
-  for (std::uint64_t lost = Raw(mirrored.after.position()); Raw(shared.position()) + 1 < lost;) {
-    const engine::Position middle{(Raw(shared.position()) + lost) / 2};
-    ASSIGN_OR_RETURN(const engine::Checkpoint place, tables.CheckpointAt(spec.name, middle));
-    ASSIGN_OR_RETURN(const bool is_shared,
-                     place == engine::Checkpoint() ? false : is_in_journal(place));
-    shared = is_shared ? place : shared;
-    lost = is_shared ? lost : Raw(middle);
-  }
-  return shared;
-}
-
-// Removes the rows that a restore, a purge or compaction has removed from the journal.
-absl::Status RemoveLostRows(engine::Journal& journal, const engine::StreamSpec& spec,
-                            const engine::StreamTail& tail, EventTables& tables,
-                            MirroredStream& mirrored) {
-  ASSIGN_OR_RETURN(mirrored.after, SharedPlace(journal, spec, tail, tables, mirrored));
-  if (tail.floor != mirrored.floor) {
-    bool fits = mirrored.floor.position < tail.floor.position &&
-                tail.floor.position <= mirrored.after.position();
-    if (fits) {
-      ASSIGN_OR_RETURN(fits, tables.Compact(spec.name, mirrored.floor, tail.floor));
-    }
-    mirrored.after = fits ? mirrored.after : engine::Checkpoint();
-    mirrored.floor = tail.floor;
-  }
-  return tables.RemoveAfter(spec.name, mirrored.after.position());
-}
-
 class EventMirror {
  public:
-  EventMirror(const EventMirrorFlags& flags, engine::postgres::Options target)
-      : flags_(flags), target_(std::move(target)) {}
+  // `flags` and `store` must outlive it.
+  EventMirror(const EventMirrorFlags& flags, FollowedStore& store, engine::postgres::Options target)
+      : flags_(flags), store_(store), target_(std::move(target)) {}
 
-  absl::Status CatchUp(engine::Journal& journal) {
+  absl::Status CatchUp() {
     if (!printer_) {
-      RETURN_IF_ERROR(Prepare(journal.catalogue()));
+      RETURN_IF_ERROR(Prepare(store_.catalogue()));
+    }
+    // Compaction can pass the mirror during each sweep, so more than one might never end.
+    for (const auto& [name, spec] : streams_) {
+      may_sweep_[name] = true;
     }
     for (bool is_current = false; !is_current;) {
-      ASSIGN_OR_RETURN(is_current, Step(journal));
+      ASSIGN_OR_RETURN(is_current, Step());
       has_worked_ = true;
     }
     return absl::OkStatus();
@@ -123,9 +88,9 @@ class EventMirror {
   }
 
   // Makes one transaction, unless nothing has changed. Returns whether the mirror is current.
-  absl::StatusOr<bool> Step(engine::Journal& journal) {
-    ASSIGN_OR_RETURN(const auto tails, journal.Tails(engine::Deadline::Infinite()));
-    ASSIGN_OR_RETURN(const engine::Branch branch, ReadNewestBranch(journal));
+  absl::StatusOr<bool> Step() {
+    ASSIGN_OR_RETURN(const auto tails, store_.Tails());
+    ASSIGN_OR_RETURN(const engine::Branch branch, ReadNewestBranch(store_.journal()));
     Seen seen{{}, branch.store_id};
     for (const auto& [name, spec] : streams_) {
       seen.first.emplace_back(TailOf(tails, spec.id).digest, TailOf(tails, spec.id).floor);
@@ -133,32 +98,113 @@ class EventMirror {
     if (seen == current_ && !next_check_.HasPassed()) {
       return true;
     }
+    current_.reset();
     ASSIGN_OR_RETURN(EventTables tables, EventTables::Begin(target_));
-    ASSIGN_OR_RETURN(auto mirrored, tables.ReadStreams());
-    RETURN_IF_ERROR(CheckSameStore(mirrored, branch.store_id));
-    // Another mirror may have got further than `tails` while this one waited.
-    ASSIGN_OR_RETURN(const auto ends, journal.Tails(engine::Deadline::Infinite()));
-    OrderedRows rows;
+    ASSIGN_OR_RETURN(const MirroredStreams found, tables.ReadStreams());
+    RETURN_IF_ERROR(CheckSameStore(found, branch.store_id));
+    MirroredStreams mirrored = found;
+    ASSIGN_OR_RETURN(const bool is_current, UpdateRows(tables, mirrored));
+    ASSIGN_OR_RETURN(auto without_keys, RemovePersonKeys(tables, found, mirrored));
+    bool is_proven = true;
     for (const auto& [name, spec] : streams_) {
-      RETURN_IF_ERROR(CheckSameType(spec, mirrored[name]));
-      RETURN_IF_ERROR(RemoveLostRows(journal, spec, TailOf(ends, spec.id), tables, mirrored[name]));
-      rows.Add(spec, mirrored[name].after, mirrored[name].floor);
-    }
-    ASSIGN_OR_RETURN(const bool is_current, AddRows(journal, ends, rows, tables));
-    for (const auto& [name, spec] : streams_) {
-      RETURN_IF_ERROR(
-          tables.PutStream(name, {branch.store_id, printer_->TypeOf(spec.id),
-                                  rows.checkpoint().Of(spec.id), mirrored[name].floor}));
+      const MirroredStream& stream = mirrored[name];
+      is_proven = is_proven && stream.floor == TailOf(tails, spec.id).floor;
+      RETURN_IF_ERROR(tables.PutStream(
+          name, {branch.store_id, printer_->TypeOf(name), stream.after, stream.floor}));
+      if (DecidesDecoding(name, found)) {
+        RETURN_IF_ERROR(tables.PutStream(
+            name + kDecodingSuffix, {branch.store_id, printer_->DecodingOf(name), stream.after}));
+      }
     }
     RETURN_IF_ERROR(tables.Commit());
-    current_ = is_current ? std::optional(std::move(seen)) : std::nullopt;
-    next_check_ = engine::Deadline::After(kLongestMirrorPause);
+    without_keys_ = std::move(without_keys);
+    current_ = is_current && is_proven ? std::optional(std::move(seen)) : std::nullopt;
+    next_check_ = engine::Deadline::After(kLongestFollowingPause);
     return is_current;
   }
 
+  absl::StatusOr<bool> UpdateRows(EventTables& tables, MirroredStreams& mirrored) {
+    // Another mirror may have got further while this one waited for its turn.
+    ASSIGN_OR_RETURN(const auto ends, store_.Tails());
+    OrderedRows rows(OrderedRows::Gaps::kAll);
+    for (const auto& [name, spec] : streams_) {
+      RETURN_IF_ERROR(FindPlace(spec, TailOf(ends, spec.id).floor, tables, mirrored));
+      rows.Add(spec, mirrored[name].after);
+    }
+    ASSIGN_OR_RETURN(bool is_current, AddRows(ends, rows, tables, mirrored));
+    ASSIGN_OR_RETURN(const auto floors, store_.Tails());
+    for (const auto& [name, spec] : streams_) {
+      MirroredStream& stream = mirrored[name];
+      RETURN_IF_ERROR(is_current ? tables.RemoveAfter(name, stream.after.position())
+                                 : absl::OkStatus());
+      ASSIGN_OR_RETURN(const bool has_floor,
+                       MirrorRepair(store_, tables, spec, stream)
+                           .RemoveCompactedRows(TailOf(floors, spec.id).floor, may_sweep_[name]));
+      is_current = is_current && has_floor;
+    }
+    return is_current;
+  }
+
+  // Sets a stream's place to the one from which this transaction goes on.
+  absl::Status FindPlace(const engine::StreamSpec& spec, const engine::Floor& floor,
+                         EventTables& tables, MirroredStreams& mirrored) {
+    if (!mirrored.contains(spec.name)) {
+      RETURN_IF_ERROR(tables.RemoveAfter(spec.name, {}));
+    }
+    MirroredStream& stream = mirrored[spec.name];
+    RETURN_IF_ERROR(CheckSameForm(spec.name, stream));
+    const engine::Checkpoint found = stream.after;
+    RETURN_IF_ERROR(MirrorRepair(store_, tables, spec, stream).RemoveLostRows(floor));
+    if (DecidesDecoding(spec.name, mirrored)) {
+      const MirroredStream& decoded = mirrored[spec.name + kDecodingSuffix];
+      if (decoded.type != printer_->DecodingOf(spec.name)) {
+        stream.after = {};
+      } else if (decoded.after != found && stream.after != engine::Checkpoint()) {
+        // A mirror with another schema has added the rows since.
+        ASSIGN_OR_RETURN(const bool is_kept, tables.HasRowAt(spec.name, decoded.after));
+        stream.after = is_kept ? decoded.after : engine::Checkpoint();
+      }
+    }
+    stream.floor = stream.after == engine::Checkpoint() ? floor : stream.floor;
+    return absl::OkStatus();
+  }
+
+  // Two mirrors with different schemas would undo each other's work for ever. So the one that has
+  // started last decides for as long as it runs, and the other only adds rows.
+  bool DecidesDecoding(const std::string& name, const MirroredStreams& mirrored) const {
+    const auto decoded = mirrored.find(name + kDecodingSuffix);
+    return !printer_->TypeOf(name).empty() &&
+           (!has_worked_ || decoded == mirrored.end() || !decoded->second.is_recent ||
+            decoded->second.type == printer_->DecodingOf(name));
+  }
+
+  // A mirror has keys if it copied them before their table was marked, or if it is of an earlier
+  // release. So this also looks at the streams that the flags leave out. Returns `without_keys_`.
+  absl::StatusOr<std::map<std::string, engine::Checkpoint>> RemovePersonKeys(
+      EventTables& tables, const MirroredStreams& found, const MirroredStreams& mirrored) const {
+    engine::Catalogue streams = store_.catalogue();
+    std::erase_if(streams, [&](const engine::StreamSpec& spec) {
+      return has_worked_ && !mirrored.contains(spec.name);
+    });
+    ASSIGN_OR_RETURN(const auto marked,
+                     engine::FindPersonKeys(store_.backend().key_value(), streams,
+                                            engine::Deadline::Infinite()));
+    std::map<std::string, engine::Checkpoint> without_keys;
+    for (const engine::StreamId id : marked) {
+      const std::string& name = NameOf(streams, id);
+      const auto place_in = [&name](const MirroredStreams& all) {
+        return all.contains(name) ? all.at(name).after : engine::Checkpoint();
+      };
+      if (!without_keys_.contains(name) || without_keys_.at(name) != place_in(found)) {
+        RETURN_IF_ERROR(tables.RemovePayloads(name));
+      }
+      without_keys[name] = place_in(mirrored);
+    }
+    return without_keys;
+  }
+
   // A wrong or emptied source would otherwise look like a restore, and empty the mirror.
-  static absl::Status CheckSameStore(const std::map<std::string, MirroredStream>& mirrored,
-                                     const std::string& id) {
+  static absl::Status CheckSameStore(const MirroredStreams& mirrored, const std::string& id) {
     for (const auto& [name, stream] : mirrored) {
       if (!stream.store_id.empty() && stream.store_id != id) {
         return absl::FailedPreconditionError(
@@ -169,47 +215,59 @@ class EventMirror {
     return absl::OkStatus();
   }
 
-  // Queries would silently miss the rows of the other form.
-  absl::Status CheckSameType(const engine::StreamSpec& spec, const MirroredStream& mirrored) const {
-    if (mirrored.after == engine::Checkpoint() || mirrored.type == printer_->TypeOf(spec.id)) {
+  // A forgotten flag would take every payload away from the queries.
+  absl::Status CheckSameForm(const std::string& name, const MirroredStream& mirrored) const {
+    if (mirrored.after == engine::Checkpoint() ||
+        mirrored.type.empty() == printer_->TypeOf(name).empty()) {
       return absl::OkStatus();
     }
     return absl::FailedPreconditionError(
-        "the mirror has " + spec.name +
+        "the mirror has " + name +
         (mirrored.type.empty() ? " without a schema" : " as " + mirrored.type) +
         "; give the same --schema and --root-type, or delete its row of halo_events.streams");
   }
 
-  absl::StatusOr<bool> AddRows(engine::Journal& journal, std::span<const engine::StreamTail> ends,
-                               OrderedRows& rows, EventTables& tables) {
+  // The rows replace any that the mirror has at their positions, and move its places.
+  absl::StatusOr<bool> AddRows(std::span<const engine::StreamTail> ends, OrderedRows& rows,
+                               EventTables& tables, MirroredStreams& mirrored) {
     std::string lines;
     std::size_t bytes = 0;
-    const auto send = [&] {
+    const auto send = [&]() -> absl::Status {
+      for (const auto& [name, spec] : streams_) {
+        const engine::Checkpoint last = rows.checkpoint().Of(spec.id);
+        if (const auto before = std::exchange(mirrored[name].after, last); before != last) {
+          RETURN_IF_ERROR(tables.RemoveAfter(name, before.position(), last.position()));
+        }
+      }
       return lines.empty() ? absl::OkStatus() : tables.AddRecords(std::exchange(lines, {}) + "]");
     };
     const auto add = [&](const engine::Record& row) -> absl::StatusOr<bool> {
-      const std::string& name = NameOf(journal.catalogue(), row.stream);
-      ASSIGN_OR_RETURN(std::string line, printer_->Line(row, name));
+      ASSIGN_OR_RETURN(std::string line, printer_->Line(store_, row));
       if (HasZeroCharacter(line)) {
-        ASSIGN_OR_RETURN(line, of_bytes_->Line(row, name));
+        ASSIGN_OR_RETURN(line, of_bytes_->Line(store_, row));
       }
       bytes += line.size();
       lines.append(lines.empty() ? "[" : ",").append(line);
       RETURN_IF_ERROR(lines.size() < kMirroredBytesOfStatement ? absl::OkStatus() : send());
       return bytes < kMirroredBytesOfCommit;
     };
-    ASSIGN_OR_RETURN(const bool is_current, rows.Read(journal, ends, add));
+    ASSIGN_OR_RETURN(const bool is_current, rows.Read(store_, ends, add));
     RETURN_IF_ERROR(send());
     return is_current;
   }
 
   const EventMirrorFlags& flags_;
+  FollowedStore& store_;
   const engine::postgres::Options target_;
   std::map<std::string, engine::StreamSpec> streams_;
   std::optional<RowPrinter> printer_;
   std::optional<RowPrinter> of_bytes_;  // It has no schema.
   std::optional<Seen> current_;         // The mirror had all of this at its last commit.
   engine::Deadline next_check_ = engine::Deadline::Infinite();  // It finds a restored target.
+  std::map<std::string, bool> may_sweep_;
+  // At its last commit, the mirror had these tables of PersonKeys up to there, and none of the
+  // keys.
+  std::map<std::string, engine::Checkpoint> without_keys_;
   bool has_worked_ = false;
 };
 
@@ -217,15 +275,16 @@ class EventMirror {
 absl::Status MirrorEvents(const EventMirrorFlags& flags, Format /*format*/, std::ostream& /*out*/) {
   ASSIGN_OR_RETURN(auto target,
                    DatabaseOptionsOf({"", flags.to_url_file, flags.store.insecure_tls}));
-  EventMirror mirror(flags, std::move(target));
+  FollowedStore store(flags.store);
+  EventMirror mirror(flags, store, std::move(target));
   engine::Duration pause = {};
-  const auto catch_up = [&](engine::Journal& journal) {
-    RETURN_IF_ERROR(mirror.CatchUp(journal));
+  const auto catch_up = [&] {
+    RETURN_IF_ERROR(mirror.CatchUp());
     pause = {};
     return absl::OkStatus();
   };
   while (true) {
-    absl::Status status = FollowStore(flags.store, catch_up, [&] { return !flags.once; });
+    absl::Status status = store.Follow(catch_up, [&] { return !flags.once; });
     if (status.ok()) {
       return mirror.CheckAllFitted();
     }
@@ -234,7 +293,7 @@ absl::Status MirrorEvents(const EventMirrorFlags& flags, Format /*format*/, std:
     }
     std::cerr << "the mirror was not updated, and tries again: "
               << Printable(engine::MessageOf(status)) << "\n";
-    pause = engine::NextPause(pause, kFollowingPause, kLongestMirrorPause);
+    pause = engine::NextPause(pause, kFollowingPause, kLongestFollowingPause);
     engine::SleepFor(pause);
   }
 }

@@ -1,20 +1,59 @@
-// Waits for the writes to a store. One thread; blocks.
+// FollowedStore reads a store while a program writes to it, and adds streams to it. One thread;
+// blocks.
 
 #pragma once
+
+#include <set>
 
 #include <absl/functional/function_ref.h>
 
 #include "api/cli/store/storage.h"
+#include "api/cli/store/store_layout.h"
 
 namespace api::cli {
 
-// Opens the store and calls `read`. It calls that again whenever the store may have more, for as
-// long as `waits` returns true. Fails as `read` and OpenStore do.
-absl::Status FollowStore(const StorageFlags& flags,
-                         absl::FunctionRef<absl::Status(engine::Journal&)> read,
-                         absl::FunctionRef<bool()> waits);
+// Call its other functions only from the `read` of Follow.
+class FollowedStore {
+ public:
+  explicit FollowedStore(StorageFlags flags) : flags_(std::move(flags)) {}
+
+  // Opens the store and calls `read`. It calls that again whenever the store may have more, for as
+  // long as `waits` returns true. Fails as `read` and OpenStore do, and may then be called again.
+  absl::Status Follow(absl::FunctionRef<absl::Status()> read, absl::FunctionRef<bool()> waits);
+
+  // Returns where all streams end. It opens the store again if that has a new one, so the catalogue
+  // then has every stream with a record in that cut.
+  absl::StatusOr<std::vector<engine::StreamTail>> Tails();
+  // Reads a page of a stream, with the metadata of a program's records. It may call Tails.
+  absl::StatusOr<std::vector<engine::Record>> ReadPage(engine::StreamId stream,
+                                                       engine::Position from);
+  // Whether a row of a page that ReadPage has returned is a person's key.
+  bool IsPersonKey(const engine::Record& row) const;
+
+  // Do not keep these across a call of Tails or ReadPage.
+  engine::Engine& backend() const { return *store_; }
+  engine::Journal& journal() const { return store_->journal(); }
+  const engine::Catalogue& catalogue() const { return journal().catalogue(); }
+  const StoreLayout& layout() const { return layout_; }
+
+ private:
+  absl::Status Open();
+
+  StorageFlags flags_;
+  std::unique_ptr<engine::Engine> store_;
+  StoreLayout layout_;
+  // They have tails, but OpenStore leaves them out of the catalogue, as it does those of a newer
+  // server.
+  std::set<engine::StreamId> left_out_;
+  std::set<engine::StreamId> person_keys_;
+};
+
+// Returns the end of a stream that has no rows if `tails` lacks it.
+engine::StreamTail TailOf(std::span<const engine::StreamTail> tails, engine::StreamId stream);
 
 // A reader that follows a store or a server looks again after this time.
 inline constexpr engine::Duration kFollowingPause = std::chrono::milliseconds(500);
+// Follow calls `read` at least this often, even if nothing was written.
+inline constexpr engine::Duration kLongestFollowingPause = std::chrono::seconds(10);
 
 }  // namespace api::cli

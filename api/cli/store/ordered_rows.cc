@@ -5,9 +5,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/store/print.h"
-#include "api/cli/store/storage.h"
 #include "engine/base/status_macros.h"
-#include "engine/tables/metadata_log.h"
 
 namespace api::cli {
 namespace {
@@ -20,36 +18,12 @@ absl::Status LostRecordsError(const engine::StreamSpec& stream) {
 
 }  // namespace
 
-engine::StreamTail TailOf(std::span<const engine::StreamTail> tails, engine::StreamId stream) {
-  const auto tail = std::ranges::find(tails, stream, &engine::StreamTail::stream);
-  return tail == tails.end() ? engine::StreamTail() : *tail;
-}
-
-absl::StatusOr<std::vector<engine::Record>> ReadPageWithMetadata(engine::Journal& journal,
-                                                                 engine::StreamId stream,
-                                                                 engine::Position from) {
-  const auto never = engine::Deadline::Infinite();
-  ASSIGN_OR_RETURN(std::vector<engine::Record> page,
-                   journal.ReadStream(stream, from, kRowsAtOnce, never));
-  // A damaged flag is reported as such, so this looks only at sound rows.
-  const auto has_metadata = [](const engine::Record& row) {
-    return (row.flags & engine::kHasMetadata) != 0 && row.checksum == RowChecksum(row);
-  };
-  if (std::ranges::any_of(page, has_metadata)) {
-    ASSIGN_OR_RETURN(const auto tails, journal.Tails(never));
-    RETURN_IF_ERROR(
-        AttachMetadata(journal, TailOf(tails, engine::kMetadataStream).position, page, never));
-  }
-  return page;
-}
-
-void OrderedRows::Add(engine::StreamSpec stream, engine::Checkpoint after,
-                      engine::Floor began_below) {
+void OrderedRows::Add(engine::StreamSpec stream, engine::Checkpoint after) {
   if (std::ranges::any_of(feeds_, [&](const Feed& feed) { return feed.stream.id == stream.id; })) {
     return;
   }
   checkpoint_.Set(stream.id, after);
-  feeds_.push_back({std::move(stream), began_below});
+  feeds_.push_back({std::move(stream)});
   std::ranges::sort(feeds_, {}, [](const Feed& feed) { return feed.stream.id; });
 }
 
@@ -71,11 +45,10 @@ absl::Status OrderedRows::Begin(Feed& feed, const engine::StreamTail& tail) cons
   return absl::OkStatus();
 }
 
-absl::Status OrderedRows::ReadPage(engine::Journal& journal, Feed& feed) const {
-  const auto never = engine::Deadline::Infinite();
+absl::Status OrderedRows::ReadPage(FollowedStore& store, Feed& feed) const {
   engine::Checkpoint before = checkpoint_.Of(feed.stream.id);
   ASSIGN_OR_RETURN(std::vector<engine::Record> page,
-                   ReadPageWithMetadata(journal, feed.stream.id, Next(before.position())));
+                   store.ReadPage(feed.stream.id, Next(before.position())));
   engine::Position after_gap = {};
   for (engine::Record& row : page) {
     RETURN_IF_ERROR(CheckRow(row, feed.stream.name));
@@ -90,13 +63,17 @@ absl::Status OrderedRows::ReadPage(engine::Journal& journal, Feed& feed) const {
     }
   }
   if (after_gap != engine::Position::kBeforeFirst) {
-    ASSIGN_OR_RETURN(const auto tails, journal.Tails(never));
+    ASSIGN_OR_RETURN(const auto tails, store.Tails());
     const engine::Floor floor = TailOf(tails, feed.stream.id).floor;
     if (after_gap > floor.position) {
       return absl::DataLossError(absl::StrFormat("stream %s lacks the record before %d",
                                                  feed.stream.name, Raw(after_gap)));
     }
-    if (floor != feed.began_below) {
+    if (passes_ == Gaps::kAll && feed.rows.empty()) {
+      feed.end = {};
+      return absl::OkStatus();
+    }
+    if (passes_ != Gaps::kAll && floor != feed.began_below) {
       return absl::OutOfRangeError("compaction or a purge has removed unread records of " +
                                    feed.stream.name + "; begin again from the start");
     }
@@ -104,7 +81,7 @@ absl::Status OrderedRows::ReadPage(engine::Journal& journal, Feed& feed) const {
   return feed.rows.empty() ? LostRecordsError(feed.stream) : absl::OkStatus();
 }
 
-absl::StatusOr<bool> OrderedRows::Read(engine::Journal& journal,
+absl::StatusOr<bool> OrderedRows::Read(FollowedStore& store,
                                        std::span<const engine::StreamTail> tails, Visit visit) {
   for (Feed& feed : feeds_) {
     RETURN_IF_ERROR(Begin(feed, TailOf(tails, feed.stream.id)));
@@ -114,7 +91,7 @@ absl::StatusOr<bool> OrderedRows::Read(engine::Journal& journal,
     Feed* first = nullptr;
     for (Feed& feed : feeds_) {
       if (feed.rows.empty() && checkpoint_.Of(feed.stream.id).position() < feed.end) {
-        RETURN_IF_ERROR(ReadPage(journal, feed));
+        RETURN_IF_ERROR(ReadPage(store, feed));
       }
       if (!feed.rows.empty() &&
           (first == nullptr || feed.rows.front().tx < first->rows.front().tx)) {

@@ -7,7 +7,7 @@
 
 #include <absl/functional/function_ref.h>
 
-#include "engine/backend/journal.h"
+#include "api/cli/store/follow.h"
 #include "engine/checkpoint.h"
 
 namespace api::cli {
@@ -17,14 +17,20 @@ class OrderedRows {
   // It gets the row that checkpoint() has just passed, and returns whether to go on.
   using Visit = absl::FunctionRef<absl::StatusOr<bool>(const engine::Record& row)>;
 
-  // Compaction leaves gaps below a stream's floor. A reader that began below a floor may pass them
-  // for as long as that floor stays. So name that floor if you know it.
-  void Add(engine::StreamSpec stream, engine::Checkpoint after, engine::Floor began_below = {});
+  // Compaction leaves gaps below a stream's floor. A reader from the start may pass them for as
+  // long as that floor stays. With kAll it passes any, so it must find out by itself which of the
+  // rows that it has visited were replaced, and Read may end before a tail that was compacted.
+  enum class Gaps { kOfFirstFloor, kAll };
+
+  OrderedRows() = default;
+  explicit OrderedRows(Gaps passes) : passes_(passes) {}
+
+  void Add(engine::StreamSpec stream, engine::Checkpoint after);
 
   // Visits the rows up to `tails`. If `visit` has had enough, it still gets the rest of that write.
   // Returns whether it has reached the tails. Fails with kAborted if a stream's history has
   // changed, with kOutOfRange if compaction has removed an unread record, and as the journal does.
-  absl::StatusOr<bool> Read(engine::Journal& journal, std::span<const engine::StreamTail> tails,
+  absl::StatusOr<bool> Read(FollowedStore& store, std::span<const engine::StreamTail> tails,
                             Visit visit);
 
   const engine::MergedCheckpoint& checkpoint() const { return checkpoint_; }
@@ -35,24 +41,17 @@ class OrderedRows {
  private:
   struct Feed {
     engine::StreamSpec stream;
-    engine::Floor began_below;
+    engine::Floor began_below = {};
     engine::Position end = {};
     std::deque<engine::Record> rows = {};  // They follow the checkpoint.
   };
 
   absl::Status Begin(Feed& feed, const engine::StreamTail& tail) const;
-  absl::Status ReadPage(engine::Journal& journal, Feed& feed) const;
+  absl::Status ReadPage(FollowedStore& store, Feed& feed) const;
 
+  Gaps passes_ = Gaps::kOfFirstFloor;
   std::vector<Feed> feeds_;  // They are in the order of their numbers.
   engine::MergedCheckpoint checkpoint_;
 };
-
-// Reads a page of a stream, with the metadata of a program's records. Fails as the journal does.
-absl::StatusOr<std::vector<engine::Record>> ReadPageWithMetadata(engine::Journal& journal,
-                                                                 engine::StreamId stream,
-                                                                 engine::Position from);
-
-// Returns the end of a stream that has no rows if `tails` lacks it.
-engine::StreamTail TailOf(std::span<const engine::StreamTail> tails, engine::StreamId stream);
 
 }  // namespace api::cli

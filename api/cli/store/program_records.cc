@@ -4,6 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/backend/person_keys_mark.h"
 #include "engine/base/bytes.h"
 #include "engine/base/json/text.h"
 #include "engine/base/status_macros.h"
@@ -31,6 +32,19 @@ std::string BytesMember(const char* text_name, const char* hex_name, std::string
 }
 
 }  // namespace
+
+absl::StatusOr<bool> ArePersonKeys(engine::Engine& store, std::span<const engine::Record> page) {
+  const auto is_state = [](const engine::Record& row) {
+    return (row.flags & engine::kStateRecord) != 0;
+  };
+  if (std::ranges::none_of(page, is_state)) {
+    return false;
+  }
+  const engine::StreamSpec spec{.id = page.front().stream, .name = ""};
+  ASSIGN_OR_RETURN(const auto marked,
+                   engine::FindPersonKeys(store.key_value(), {spec}, engine::Deadline::Infinite()));
+  return !marked.empty();
+}
 
 absl::StatusOr<std::string> PayloadMember(const StoreLayout& layout, const engine::Record& row) {
   const std::string_view payload = row.payload.view();

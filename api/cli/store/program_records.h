@@ -1,4 +1,4 @@
-// Prints and checks the records of a program that uses the library. One thread; never blocks.
+// Prints and checks the records of a program that uses the library. One thread.
 
 #pragma once
 
@@ -6,8 +6,17 @@
 #include <unordered_map>
 
 #include "api/cli/store/store_layout.h"
+#include "engine/backend/engine.h"
 
 namespace api::cli {
+
+// No tool shows a person's key, because Store::Erase could not reach that copy. This member stands
+// in place of such a payload.
+inline constexpr char kWithheldMember[] = R"("withheld":true)";
+
+// Returns whether a page of one stream is of a table of PersonKeys. A program marks that table
+// before it writes a key, so this cannot miss one that was read earlier. Blocks.
+absl::StatusOr<bool> ArePersonKeys(engine::Engine& store, std::span<const engine::Record> page);
 
 // Returns the JSON member that shows a row's payload: `record` for the library's own streams,
 // `removed` for a tombstone, and otherwise `text` or `hex`. Fails with kDataLoss if a record of the

@@ -11,7 +11,9 @@
 #include <flatbuffers/reflection.h>
 
 #include "api/common/text_file.h"
+#include "engine/base/bytes.h"
 #include "engine/base/json/text.h"
+#include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 
@@ -41,7 +43,9 @@ class RecordWalk {
     std::size_t at = 0;
     return Follow(0, at) && Table(table, at);
   }
-  std::string TakeJson() { return std::move(json_); }
+  RecordSchema::Decoded Take() { return {std::move(json_), std::move(loss_)}; }
+  // It is empty unless Root has failed at a member of a union that the schema lacks.
+  const std::string& unknown_member() const { return unknown_member_; }
   bool is_too_long() const { return json_.size() > kMaxRecordJsonBytes; }
 
  private:
@@ -131,6 +135,9 @@ class RecordWalk {
     if (!verifier_.VerifyString(text)) {
       return false;
     }
+    if (!engine::IsUtf8(text->string_view())) {
+      loss_ = "the record has a string that is not UTF-8";
+    }
     engine::AppendJsonString(text->string_view(), json_);
     return true;
   }
@@ -158,12 +165,17 @@ class RecordWalk {
     return ObjectAt(index).is_struct() ? Struct(ObjectAt(index), at) : Table(ObjectAt(index), at);
   }
 
-  // A later schema may have added the member, so an unknown tag is no fault.
+  // A null in place of an unknown member would look like a record without content.
   bool Member(int index, std::uint8_t tag, std::size_t at) {
-    const reflection::EnumVal* member = tag == 0 ? nullptr : FindEnumerator(index, tag);
-    if (member == nullptr) {
+    if (tag == 0) {
       json_ += "null";
       return true;
+    }
+    const reflection::EnumVal* member = FindEnumerator(index, tag);
+    if (member == nullptr) {
+      unknown_member_ = "member " + std::to_string(tag) + " of the union " +
+                        schema_.enums()->Get(static_cast<unsigned>(index))->name()->str();
+      return false;
     }
     std::size_t target = 0;
     return !is_too_long() && Follow(at, target) &&
@@ -254,9 +266,23 @@ class RecordWalk {
       }
     }
     json_ += '}';
+    NoteUnknownFields(object, *table);
     return verifier_.EndTable();
   }
   // NOLINTEND(misc-no-recursion)
+
+  // The ids of a table's fields have no gaps, and a deprecated field keeps its id.
+  void NoteUnknownFields(const reflection::Object& object, const flatbuffers::Table& table) {
+    using flatbuffers::voffset_t;
+    const std::size_t end = flatbuffers::ReadScalar<voffset_t>(table.GetVTable());
+    const auto known = static_cast<voffset_t>(object.fields()->size());
+    for (std::size_t slot = flatbuffers::FieldIndexToOffset(known); slot < end && loss_.empty();
+         slot += sizeof(voffset_t)) {
+      if (table.CheckField(static_cast<voffset_t>(slot))) {
+        loss_ = "the schema lacks a field of the table " + object.name()->str();
+      }
+    }
+  }
 
   // A scalar that is not stored has its default, unless it is declared optional.
   void Default(const Field& field) {
@@ -276,6 +302,8 @@ class RecordWalk {
   const std::uint8_t* const bytes_;
   flatbuffers::Verifier verifier_;
   std::string json_;
+  std::string loss_;
+  std::string unknown_member_;
 };
 
 }  // namespace
@@ -332,8 +360,12 @@ absl::StatusOr<std::string> RecordSchema::FindTable(const std::string& name) con
   return found[0];
 }
 
-absl::StatusOr<std::string> RecordSchema::Json(const std::string& table,
-                                               std::string_view record) const {
+std::string RecordSchema::Hash() const {
+  return engine::ToHex(engine::Sha256Head(binary_.view()));
+}
+
+absl::StatusOr<RecordSchema::Decoded> RecordSchema::Json(const std::string& table,
+                                                         std::string_view record) const {
   const reflection::Schema& schema = ReflectionIn(binary_);
   const auto root =
       std::find_if(schema.objects()->begin(), schema.objects()->end(),
@@ -341,7 +373,10 @@ absl::StatusOr<std::string> RecordSchema::Json(const std::string& table,
   const engine::Payload aligned(record);
   RecordWalk walk(schema, aligned.view());
   if (walk.Root(**root)) {
-    return walk.TakeJson();
+    return walk.Take();
+  }
+  if (!walk.unknown_member().empty()) {
+    return absl::InvalidArgumentError("the schema lacks " + walk.unknown_member());
   }
   return absl::InvalidArgumentError(walk.is_too_long() ? "the record has over 64 MiB as JSON"
                                                        : "the record does not verify as " + table);

@@ -26,9 +26,17 @@ class RecordSchema {
   // Fails with kInvalidArgument.
   absl::StatusOr<std::string> FindTable(const std::string& name) const;
 
+  // Returns a hash of what the schema declares. Comments and the files' names do not count.
+  std::string Hash() const;
+
+  struct Decoded {
+    std::string json;
+    std::string loss = {};  // Unless it is empty, it says what `json` lacks of the record.
+  };
   // Verifies every part of the record before it reads it, so any bytes are safe. Fails with
-  // kInvalidArgument and the cause. REQUIRES: `table` is the full name of a table.
-  absl::StatusOr<std::string> Json(const std::string& table, std::string_view record) const;
+  // kInvalidArgument and the cause, also for a member of a union that the schema lacks.
+  // REQUIRES: `table` is the full name of a table.
+  absl::StatusOr<Decoded> Json(const std::string& table, std::string_view record) const;
 
  private:
   explicit RecordSchema(engine::Payload binary) : binary_(std::move(binary)) {}

@@ -24,11 +24,11 @@ void AddSchemaFlags(Command& command, CatFlags& flags) {
 
 absl::StatusOr<RowPrinter> RowPrinter::Make(const CatFlags& flags,
                                             const engine::Catalogue& catalogue) {
-  RowPrinter printer(StoreLayout::Of(catalogue), flags.mask.words());
+  RowPrinter printer(flags.mask.words());
   if (!flags.schema) {
     return printer;
   }
-  if (!printer.layout_.is_program) {
+  if (!StoreLayout::Of(catalogue).is_program) {
     return absl::InvalidArgumentError(kSchemaIsForPrograms);
   }
   ASSIGN_OR_RETURN(printer.schema_, RecordSchema::Read(*flags.schema, flags.include_dirs));
@@ -38,50 +38,58 @@ absl::StatusOr<RowPrinter> RowPrinter::Make(const CatFlags& flags,
 
 absl::Status RowPrinter::ChooseRootTypes(const CatFlags& flags,
                                          const engine::Catalogue& catalogue) {
-  const auto is_programs = [](const engine::StreamSpec& spec) {
-    return !spec.name.starts_with(engine::kOwnStreamPrefix);
-  };
   // Once a stream is named, the schema's own root type no longer stands for all the others.
-  std::string of_others = flags.root_types.empty() ? schema_->root_type() : "";
+  type_of_others_ = flags.root_types.empty() ? schema_->root_type() : "";
   for (const std::string& given : flags.root_types) {
     const std::size_t equals = given.find('=');
     if (equals == std::string::npos) {
-      ASSIGN_OR_RETURN(of_others, schema_->FindTable(given));
+      ASSIGN_OR_RETURN(type_of_others_, schema_->FindTable(given));
       continue;
     }
     ASSIGN_OR_RETURN(const engine::StreamSpec spec, FindStream(catalogue, given.substr(0, equals)));
-    if (!is_programs(spec)) {
+    if (spec.name.starts_with(engine::kOwnStreamPrefix)) {
       return absl::InvalidArgumentError(spec.name + " is the library's stream, and needs no type");
     }
-    ASSIGN_OR_RETURN(root_types_[spec.id], schema_->FindTable(given.substr(equals + 1)));
+    ASSIGN_OR_RETURN(root_types_[spec.name], schema_->FindTable(given.substr(equals + 1)));
   }
-  if (of_others.empty() && root_types_.empty()) {
+  if (type_of_others_.empty() && root_types_.empty()) {
     return absl::InvalidArgumentError("the schema has no root_type; name a table with --root-type");
-  }
-  for (const engine::StreamSpec& spec : catalogue) {
-    if (!of_others.empty() && is_programs(spec)) {
-      root_types_.emplace(spec.id, of_others);
-    }
   }
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::string> RowPrinter::Line(const engine::Record& row, const std::string& stream) {
-  if (!layout_.is_program) {
+std::string RowPrinter::TypeOf(const std::string& stream) const {
+  if (const auto named = root_types_.find(stream); named != root_types_.end()) {
+    return named->second;
+  }
+  return stream.starts_with(engine::kOwnStreamPrefix) ? "" : type_of_others_;
+}
+
+absl::StatusOr<std::string> RowPrinter::Line(const FollowedStore& store,
+                                             const engine::Record& row) {
+  const std::string& stream = NameOf(store.catalogue(), row.stream);
+  if (!store.layout().is_program) {
     return schemas::RowJson(row, stream, sensitive_);
   }
-  absl::StatusOr<std::string> members = PayloadMember(layout_, row);
+  if (store.IsPersonKey(row)) {
+    return ProgramRowJson(row, stream, kWithheldMember);
+  }
+  absl::StatusOr<std::string> members = PayloadMember(store.layout(), row);
   if (!members.ok()) {
     return Damaged(row, stream, engine::MessageOf(members.status()));
   }
-  const auto type = root_types_.find(row.stream);
-  if (type != root_types_.end() && (row.flags & engine::kTombstone) == 0) {
-    if (const auto json = schema_->Json(type->second, row.payload.view()); json.ok()) {
-      members = R"("record":)" + *json;
-    } else {
-      ++misfits_;
-      engine::AppendJsonString(engine::MessageOf(json.status()), members->append(R"(,"error":)"));
-    }
+  const std::string type = TypeOf(stream);
+  if (type.empty() || (row.flags & engine::kTombstone) != 0) {
+    return ProgramRowJson(row, stream, *members);
+  }
+  const auto decoded = schema_->Json(type, row.payload.view());
+  const std::string error = decoded.ok() ? decoded->loss : engine::MessageOf(decoded.status());
+  if (decoded.ok()) {
+    members = R"("record":)" + decoded->json + (error.empty() ? "" : "," + *members);
+  }
+  if (!error.empty()) {
+    ++misfits_;
+    engine::AppendJsonString(error, members->append(R"(,"error":)"));
   }
   return ProgramRowJson(row, stream, *members);
 }
@@ -90,8 +98,10 @@ absl::Status RowPrinter::CheckAllFitted() const {
   if (misfits_ == 0) {
     return absl::OkStatus();
   }
-  return absl::AbortedError(absl::StrFormat(
-      "the schema does not fit %d of the records; check --stream and --root-type", misfits_));
+  return absl::AbortedError(
+      absl::StrFormat("the schema does not fit %d of the records; check that it is the program's "
+                      "newest, and check --stream and --root-type",
+                      misfits_));
 }
 
 }  // namespace api::cli

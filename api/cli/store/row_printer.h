@@ -8,8 +8,8 @@
 
 #include "api/cli/core/command.h"
 #include "api/cli/store/commands.h"
+#include "api/cli/store/follow.h"
 #include "api/cli/store/record_schema.h"
-#include "api/cli/store/store_layout.h"
 
 namespace api::cli {
 
@@ -22,28 +22,29 @@ class RowPrinter {
   // wrong, or if the store is the server's, and with kNotFound for a missing file or stream.
   static absl::StatusOr<RowPrinter> Make(const CatFlags& flags, const engine::Catalogue& catalogue);
 
-  // Fails with kDataLoss if a record of the server or of the library does not decode. A record that
-  // does not fit the schema gets a line with its bytes and the member `error`.
-  absl::StatusOr<std::string> Line(const engine::Record& row, const std::string& stream);
-
-  // Returns the schema's table for the stream's records, or an empty text.
-  std::string TypeOf(engine::StreamId stream) const {
-    return root_types_.contains(stream) ? root_types_.at(stream) : "";
-  }
-
+  // Takes a row of store.ReadPage. Fails with kDataLoss if a record of the server or of the library
+  // does not decode. If the schema cannot show all of a record, the line has its bytes and the
+  // member `error`.
+  absl::StatusOr<std::string> Line(const FollowedStore& store, const engine::Record& row);
   // Fails with kAborted if there was such a line.
   absl::Status CheckAllFitted() const;
 
+  // Returns the schema's table for the stream's records, or an empty text.
+  std::string TypeOf(const std::string& stream) const;
+  // Returns a text that changes with that table and with the schema. REQUIRES: there is a table.
+  std::string DecodingOf(const std::string& stream) const {
+    return TypeOf(stream) + " " + schema_->Hash();
+  }
+
  private:
-  RowPrinter(StoreLayout layout, schemas::SensitiveWords sensitive)
-      : layout_(layout), sensitive_(std::move(sensitive)) {}
+  explicit RowPrinter(schemas::SensitiveWords sensitive) : sensitive_(std::move(sensitive)) {}
 
   absl::Status ChooseRootTypes(const CatFlags& flags, const engine::Catalogue& catalogue);
 
-  StoreLayout layout_;
   schemas::SensitiveWords sensitive_;
   std::optional<RecordSchema> schema_;
-  std::map<engine::StreamId, std::string> root_types_;
+  std::map<std::string, std::string> root_types_;  // The keys are streams.
+  std::string type_of_others_;  // It also stands for the streams that appear later.
   std::uint64_t misfits_ = 0;
 };
 

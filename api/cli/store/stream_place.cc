@@ -6,7 +6,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/core/terminal.h"
-#include "api/cli/store/ordered_rows.h"
+#include "api/cli/store/follow.h"
 #include "engine/backend/journal.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"

@@ -54,10 +54,36 @@ class SchemaTest(StoreCase):
             self.assertEqual([row["record"] for row in rows[:3]], [PLACED, PAID, BOTH])
             self.assertEqual(rows[3]["record"]["actor"], "clerk")
 
-    def test_an_older_schema_shows_the_number_of_a_new_member(self):
-        self.order(self.encode(PAID))
-        self.schema.write_text((EVENTS % "").replace(", Paid = 7", ""))
-        self.assertEqual(lines(output(*self.cat))[0]["record"], {"change_type": 7, "change": None})
+    def test_a_member_that_an_older_schema_lacks_does_not_fit(self):
+        nested = "earlier: [Change]; inner: Event;"
+        self.schema.write_text(EVENTS % nested)
+        payloads = [self.encode(event) for event in (PAID, BOTH | PLACED, {"inner": PAID}, PLACED)]
+        self.order(*payloads)
+        self.schema.write_text((EVENTS % nested).replace(", Paid = 7", ""))
+        rows = lines(self.assert_fails("does not fit 3 of", *self.cat).stdout)
+        for row, payload in zip(rows[:3], payloads):
+            self.assertEqual((row["hex"], row["error"], row.get("record")), (
+                payload.hex(), "the schema lacks member 7 of the union shop.Change", None))
+        self.assertEqual(rows[3]["record"], PLACED)
+
+    def test_a_record_keeps_its_bytes_if_its_json_lacks_something(self):
+        schema = "enum Size : byte { S, %s } table Item { size: Size; %s }" \
+                 "table Cart { items: [Item]; note: string; } root_type Cart;"
+        self.schema.write_text(schema % ("L", "discount: int;"))
+        payloads = [self.encode({"items": [{"size": "L"}, {"discount": 400}]}),
+                    self.encode({"note": "abc"}).replace(b"abc", b"a\xffc"),
+                    self.encode({"items": [{"size": "L"}]})]
+        self.order(*payloads)
+        self.schema.write_text(schema % ("", ""))
+        field, text, whole = lines(self.assert_fails("does not fit 2 of", *self.cat).stdout)[:3]
+        self.assertEqual((field["record"], field["hex"], field["error"]),
+                         ({"items": [{"size": 1}, {"size": "S"}]}, payloads[0].hex(),
+                          "the schema lacks a field of the table Item"))
+        self.assertEqual((text["hex"], text["error"]),
+                         (payloads[1].hex(), "the record has a string that is not UTF-8"))
+        self.assertFalse({"hex", "error"} & whole.keys())
+        self.schema.write_text(schema % ("L", "discount: int (deprecated);"))
+        self.assertEqual(len(lines(output(*self.cat, "--stream=orders", "--to=1"))), 1)
 
     def test_a_union_may_have_a_struct_or_a_string(self):
         self.schema.write_text("struct Point { x: long; } union Place { Point, Name: string }"
@@ -94,7 +120,8 @@ class SchemaTest(StoreCase):
         self.order(*payloads)
         rows = lines(self.assert_fails("does not fit", *self.cat, "--stream=orders").stdout)
         self.assertEqual(len(rows), len(payloads))
-        self.assertTrue(all(("error" in row) != ("record" in row) for row in rows))
+        self.assertTrue(all("error" in row or "record" in row for row in rows))
+        self.assertTrue(all(("error" in row) == ("hex" in row or "text" in row) for row in rows))
 
     def test_a_small_record_cannot_stand_for_endless_text(self):
         self.schema.write_text("table Tags { tags: [string]; } root_type Tags;")

@@ -5,14 +5,19 @@
 //   fill          writes events, states, an audit entry and a job's checkpoint, and compacts
 //   order HEX     appends these bytes to `orders`
 //   person K HEX  puts these bytes into `people` under the key K, or without any removes the key
+//   crowd N       puts N people of a kilobyte each
+//   mail HEX      appends these bytes to `mails`
+//   seal K        appends an order that is sealed for the person K, and prints their key
 //   purge         purges `people`
 //   show          prints the state
+// `shop WHERE first` is a release that has only `orders`, and `shop WHERE keys` adds `keys`.
 // `shop DIRECTORY STREAM KEY PREVIOUS FLAGS PAYLOAD` appends a row that no Store would write.
 
 #include <iostream>
 
 #include "engine/base/await.h"
 #include "engine/base/bytes.h"
+#include "engine/person_keys.h"
 #include "engine/sqlite/backend.h"
 #include "engine/sqlite/catalogue.h"
 #include "engine/store.h"
@@ -30,6 +35,7 @@ int CountEvent(int count, const engine::Record& /*event*/) {
 const engine::EventTable<int> kOrders(101, "orders", CountEvent);
 const engine::StateTable<std::string> kPeople(102, "people", TextOf, milliseconds(1));
 const engine::EventTable<int> kMails(103, "mails", CountEvent);
+const engine::PersonKeys kKeys(104, "keys");
 
 absl::Status Commit(engine::Store& store, const engine::Changes& changes,
                     const engine::Metadata& metadata = {}) {
@@ -81,12 +87,43 @@ absl::Status Show(engine::Store& store) {
   });
 }
 
-absl::Status Serve(const std::string& where) {
-  ASSIGN_OR_RETURN(
-      const auto store,
-      engine::Store::Open(where, {kOrders, kPeople, kMails, engine::Store::MetadataLog()},
-                          {.compaction_interval = milliseconds(50),
-                           .confirmed_time = engine::SystemClock().Now()}));
+absl::Status AddCrowd(engine::Store& store, int size) {
+  engine::Changes changes;
+  for (int i = 0; i < size; ++i) {
+    changes.push_back(kPeople.Put("p-" + std::to_string(i), std::string(1024, 'p')));
+  }
+  return Commit(store, changes);
+}
+
+absl::Status SealOrder(engine::Store& store, const std::string& person) {
+  const auto order = [&](const engine::Reader& state) -> engine::Decision {
+    engine::Changes changes;
+    ASSIGN_OR_RETURN(const std::string address, kKeys.Seal(state, person, "an address", changes));
+    changes.push_back(kOrders.Append("o-4", address));
+    return changes;
+  };
+  RETURN_IF_ERROR(store.Write(order).status());
+  ASSIGN_OR_RETURN(const auto key, store.Read(kKeys, person));
+  std::cout << engine::ToHex(key) << "\n";
+  return absl::OkStatus();
+}
+
+std::vector<engine::Stream> StreamsOf(const std::string& release) {
+  if (release == "first") {
+    return {kOrders};
+  }
+  std::vector<engine::Stream> streams = {kOrders, kPeople, kMails, engine::Store::MetadataLog()};
+  if (release == "keys") {
+    streams.push_back(kKeys);
+  }
+  return streams;
+}
+
+absl::Status Serve(const std::string& where, const std::string& release) {
+  ASSIGN_OR_RETURN(const auto store,
+                   engine::Store::Open(where, StreamsOf(release),
+                                       {.compaction_interval = milliseconds(50),
+                                        .confirmed_time = engine::SystemClock().Now()}));
   for (std::string line; std::getline(std::cin, line);) {
     if (line.starts_with("order ")) {
       const std::string bytes = engine::FromHex(line.substr(6)).value_or("");
@@ -96,6 +133,13 @@ absl::Status Serve(const std::string& where) {
       const std::string bytes = engine::FromHex(line.substr(9)).value_or("");
       const engine::Change change = bytes.empty() ? kPeople.Remove(key) : kPeople.Put(key, bytes);
       RETURN_IF_ERROR(Commit(*store, {kOrders.Append("o-3", key), change}, {{"person", key}}));
+    } else if (line.starts_with("crowd ")) {
+      RETURN_IF_ERROR(AddCrowd(*store, std::stoi(line.substr(6))));
+    } else if (line.starts_with("mail ")) {
+      const std::string bytes = engine::FromHex(line.substr(5)).value_or("");
+      RETURN_IF_ERROR(Commit(*store, {kMails.Append("all", bytes)}));
+    } else if (line.starts_with("seal ")) {
+      RETURN_IF_ERROR(SealOrder(*store, line.substr(5)));
     } else if (line == "purge") {
       RETURN_IF_ERROR(store->Purge(kPeople));
     } else {
@@ -133,7 +177,7 @@ absl::Status Forge(const std::vector<std::string>& words) {
 int main(int argc, char** argv) {
   engine::SetLogLevel(engine::Severity::kError);
   const std::vector<std::string> words(argv + 1, argv + argc);
-  const absl::Status status = words.size() == 1 ? Serve(words[0]) : Forge(words);
+  const absl::Status status = words.size() <= 2 ? Serve(words.at(0), words.back()) : Forge(words);
   if (!status.ok()) {
     std::cerr << status << "\n";
   }
