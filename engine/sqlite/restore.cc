@@ -11,9 +11,11 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/sqlite/copy.h"
+#include "engine/sqlite/head_mark.h"
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/open.h"
 #include "engine/sqlite/schema.h"
+#include "engine/sqlite/state_rows.h"
 #include "engine/sqlite/stream_reader.h"
 
 namespace engine::file::inline libhalo {
@@ -122,6 +124,12 @@ absl::StatusOr<std::vector<Record>> ReadBackupRow(sqlite::Connection& backup,
   return rows;
 }
 
+absl::Status MarkCopy(const std::string& path, const std::string& key, const std::string& value) {
+  ASSIGN_OR_RETURN(const auto copy, sqlite::Connection::Open(path, "mode=rw"));
+  RETURN_IF_ERROR(copy->RunScript("pragma journal_mode = off; pragma synchronous = full"));
+  return sqlite::WriteStateRow(*copy, {.key = key}, memory::Row{.value = value, .expires_at = {}});
+}
+
 // Does all that comes before the rename.
 absl::StatusOr<Restored> PrepareRestore(const RestoreOptions& options, sqlite::Connection& backup,
                                         const sqlite::Directory& directory,
@@ -133,16 +141,20 @@ absl::StatusOr<Restored> PrepareRestore(const RestoreOptions& options, sqlite::C
   }
   RETURN_IF_ERROR(tails.status());
   const bool has_store = directory.Has(sqlite::kDatabaseName) || directory.Has(sqlite::kLogName);
+  ASSIGN_OR_RETURN(Catalogue catalogue, sqlite::ReadCatalogue(backup));
+  const BackupRows rows{*tails, std::bind_front(ReadBackupRow, std::ref(backup)),
+                        std::move(catalogue)};
   if (has_store) {
-    ASSIGN_OR_RETURN(Catalogue catalogue, sqlite::ReadCatalogue(backup));
-    const BackupRows rows{*tails, std::bind_front(ReadBackupRow, std::ref(backup)),
-                          std::move(catalogue)};
     RETURN_IF_ERROR(options.check_backup ? options.check_backup(rows) : absl::OkStatus());
     RETURN_IF_ERROR(EmptyLog(directory));
     RETURN_IF_ERROR(options.before_replacing ? options.before_replacing() : absl::OkStatus());
     RETURN_IF_ERROR(KeepStore(directory, keep));
   }
-  return Restored{*std::move(tails), has_store};
+  const auto marks = options.marks ? options.marks(rows) : std::map<std::string, std::string>();
+  for (const auto& [key, value] : marks) {
+    RETURN_IF_ERROR(MarkCopy(directory.PathOf(sqlite::kNewName), key, value));
+  }
+  return Restored{*std::move(tails), has_store, !marks.empty()};
 }
 
 }  // namespace
@@ -176,6 +188,9 @@ absl::StatusOr<Restored> RestoreBackup(const RestoreOptions& options) {
                                 options.disk->Sync(directory.fd()) != 0)) {
       return SyncError("removing " + directory.PathOf(name));
     }
+  }
+  if (restored->is_marked) {
+    RETURN_IF_ERROR(sqlite::OpenMark(directory, restored->tails.size()).status());
   }
   return restored;
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -29,12 +30,16 @@ struct RestoreOptions {
   // verified. A failure ends the restore. The first runs before any file of the store changes.
   std::function<absl::Status(const BackupRows&)> check_backup = {};
   std::function<absl::Status()> before_replacing = {};
+  // This runs last, with or without a store to replace. It returns key-value rows that tell of the
+  // restore, in the place of the head mark. No process and no crash finds the backup without them.
+  std::function<std::map<std::string, std::string>(const BackupRows&)> marks = {};
   Disk* disk = &SystemDisk();
 };
 
 struct Restored {
   std::vector<StreamTail> tails;
   bool has_replaced = false;  // Otherwise `keep` was not made.
+  bool is_marked = false;
 };
 
 // One rename replaces the store, so after a crash the directory has the old one or the backup. If
@@ -43,7 +48,7 @@ struct Restored {
 // Fails with
 //   kDataLoss            the backup is damaged
 //   kFailedPrecondition  a process uses the directory; the file is no backup; the directory is of
-//                        format 1
+//                        format 1, or its store has moved
 //   kAlreadyExists       `keep` exists
 //   kUnavailable         the disk refused an operation
 //   kInternal            a sync failed; only then may the store have been replaced

@@ -180,6 +180,24 @@ absl::Status SaveReplacedState(const RestoreBackupFlags& flags, bool is_other,
   return absl::OkStatus();
 }
 
+engine::Tx LastTxOfBackup(const std::vector<engine::StreamTail>& tails) {
+  engine::Tx last{};
+  for (const engine::StreamTail& tail : tails) {
+    last = std::max(last, tail.tx);
+  }
+  return last;
+}
+
+// If nothing here knows what followed the backup, the next start must hold the store.
+std::map<std::string, std::string> MarksOfBackup(const ReplacedStore& replaced,
+                                                 const engine::file::BackupRows& backup) {
+  if (StoreLayout::Of(backup.catalogue).is_program ||
+      (replaced.known >= LastTxOfBackup(backup.tails) && !replaced.was_held)) {
+    return {};
+  }
+  return recovery::RowsOfRestore(replaced.was_held);
+}
+
 void PrintRestoredBackup(const JsonValue& result, std::ostream& out) {
   out << "verified and restored " << Cell(result, "file") << ", up to transaction "
       << Cell(result, "tx") << "\n";
@@ -228,17 +246,14 @@ absl::Status RestoreBackupFile(const RestoreBackupFlags& flags, Format format, s
       .dir = flags.store.data_dir,
       .keep = flags.keep.empty() ? PlaceForReplacedStore(flags.file) : flags.keep,
       .check_backup = std::bind_front(CheckBackupsStore, std::cref(flags), std::ref(is_other)),
-      .before_replacing = [&] { return SaveReplacedState(flags, is_other, replaced); }};
+      .before_replacing = [&] { return SaveReplacedState(flags, is_other, replaced); },
+      .marks = std::bind_front(MarksOfBackup, std::cref(replaced))};
   Progress progress("verifying and restoring the backup", 0);
   progress.ShowLabel();
   ASSIGN_OR_RETURN(const engine::file::Restored restored, engine::file::RestoreBackup(options));
   progress.Clear();
-  engine::Tx last{};
-  for (const engine::StreamTail& tail : restored.tails) {
-    last = std::max(last, tail.tx);
-  }
   JsonObject result{{"file", flags.file},
-                    {"tx", Raw(last)},
+                    {"tx", Raw(LastTxOfBackup(restored.tails))},
                     {"verified", true},
                     {"unread", JsonTexts(replaced.unread)}};
   if (restored.has_replaced) {
@@ -249,11 +264,8 @@ absl::Status RestoreBackupFile(const RestoreBackupFlags& flags, Format format, s
   }
   if (IsProgramStore(flags.store)) {
     result.emplace("programStore", true);
-  } else if (replaced.known < last || replaced.was_held) {
-    // Nothing here knows what followed the backup, so the next start must hold the store.
+  } else if (restored.is_marked) {
     result.emplace("needsConfirmation", true);
-    ASSIGN_OR_RETURN(const auto store, OpenRestoredStore(flags.store, Stores::kServerOnly));
-    RETURN_IF_ERROR(recovery::MarkAsRestored(*store, replaced.was_held));
   }
   return PrintResult(JsonValue(std::move(result)), format, out, PrintRestoredBackup);
 }

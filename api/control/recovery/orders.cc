@@ -7,6 +7,7 @@ namespace api::recovery {
 namespace {
 
 constexpr char kLocationRow[] = "recovery/location";
+constexpr char kBackupLocation[] = "a backup";
 constexpr char kAfterHold[] = "a backup in the place of a held store";
 
 absl::StatusOr<std::string> RowOfOrder(engine::Engine& engine, OrderKind kind) {
@@ -33,8 +34,12 @@ absl::Status RecordLocation(engine::Engine& engine, const std::string& location)
              : engine.key_value().Put(kLocationRow, location, std::nullopt, StepDeadline());
 }
 
-absl::Status MarkAsRestored(engine::Engine& engine, bool needs_admin) {
-  return RecordLocation(engine, needs_admin ? kAfterHold : "a backup");
+absl::Status MarkAsRestored(engine::Engine& engine) {
+  return RecordLocation(engine, kBackupLocation);
+}
+
+std::map<std::string, std::string> RowsOfRestore(bool needs_admin) {
+  return {{kLocationRow, needs_admin ? kAfterHold : kBackupLocation}};
 }
 
 absl::Status LeaveOrder(engine::Engine& engine, OrderKind kind, const Order& order) {

@@ -5,6 +5,7 @@
 
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 
@@ -23,9 +24,11 @@ struct Whereabouts {
 absl::StatusOr<Whereabouts> ReadWhereabouts(engine::Engine& engine);
 // From now on the store counts as not restored, for as long as it stays at `location`.
 absl::Status RecordLocation(engine::Engine& engine, const std::string& location);
-// A data directory has no location, so whoever knows of its restore marks it. If the backup has
-// replaced a held store, no state of that store may answer for it, so it `needs_admin`.
-absl::Status MarkAsRestored(engine::Engine& engine, bool needs_admin = false);
+// A data directory has no location, so whoever knows of its restore marks it.
+absl::Status MarkAsRestored(engine::Engine& engine);
+// Returns that mark as key-value rows. If the backup replaces a held store, no state of that store
+// may answer for it, so it `needs_admin`.
+std::map<std::string, std::string> RowsOfRestore(bool needs_admin);
 
 // An admin leaves an order in the store with `halo recover confirm` or `waive`.
 struct Order {

@@ -58,6 +58,22 @@ TEST_P(RestoreBackupCommandTest, ADirectoryWithoutAStoreNeedsAFlag) {
   EXPECT_THAT(Halo(command + " --create"), Prints({"0 verified", "there was no store to replace"}));
 }
 
+// This takes the lock as a restarting server would, the moment that it is free.
+TEST_P(RestoreBackupCommandTest, TheNextProcessFindsTheMarkOfTheRestore) {
+  Write("next.py", R"py(import fcntl, os, sqlite3, subprocess
+words = "restore-backup ../monday.db --create --data-dir ../new".split()
+restore = subprocess.Popen([os.environ["HALO"], *words])
+while not os.path.exists("../new/halo.db.new") and restore.poll() is None:
+    pass
+with open("../new/lock") as lock:
+    fcntl.flock(lock, fcntl.LOCK_EX)
+    print(sqlite3.connect("../new/halo.db").execute("select key, value from halo_kv").fetchall())
+    print("exit", restore.wait())
+)py");
+  EXPECT_THAT(Shell("python3 ../next.py"),
+              Prints({"0 ", "(b'recovery/location', b'a backup')", "exit 0"}));
+}
+
 TEST_P(RestoreBackupCommandTest, RefusesAnotherStoresBackupUntilItIsAccepted) {
   Start();
   Must(a().server->Stop());
