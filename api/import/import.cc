@@ -33,7 +33,8 @@ absl::StatusOr<std::string> BeginLineage(Checker& sent, const engine::Loader& ta
 
 }  // namespace
 
-absl::StatusOr<Report> Import(const Source& source, engine::Loader* target) {
+absl::StatusOr<Report> Import(const Source& source, engine::Loader* target,
+                              const std::function<absl::Status(engine::Loader&)>& commit) {
   Report report;
   Checker checker(projections::MainProjections(), target);
   RETURN_IF_ERROR(source(
@@ -54,7 +55,7 @@ absl::StatusOr<Report> Import(const Source& source, engine::Loader* target) {
       RETURN_IF_ERROR(BeginLineage(checker, *target).status());
     }
     RETURN_IF_ERROR(At("verify", checker.VerifyCopy(schemas::Streams(), *target)));
-    RETURN_IF_ERROR(target->Commit());
+    RETURN_IF_ERROR(commit(*target));
   }
   return report;
 }

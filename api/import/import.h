@@ -34,8 +34,10 @@ struct Report {
 // of its own, the report lists the rows of each stream and table.
 using Source = std::function<absl::Status(engine::LoadSink& sink, engine::Timestamp now, Report&)>;
 
-// Without a target it only reads and checks the source.
-absl::StatusOr<Report> Import(const Source& source, engine::Loader* target);
+// Without a target it only reads and checks the source. It calls `commit` on the verified target.
+absl::StatusOr<Report> Import(
+    const Source& source, engine::Loader* target,
+    const std::function<absl::Status(engine::Loader&)>& commit = &engine::Loader::Commit);
 
 // Commits a store that has only its id, and returns that.
 absl::StatusOr<std::string> BeginEmptyStore(engine::Loader& target);

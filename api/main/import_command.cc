@@ -5,10 +5,8 @@
 #include "api/import/hyperfleet.h"
 #include "api/main/copy_ends.h"
 #include "api/main/database_url.h"
-#include "api/main/new_store.h"
 #include "api/main/values.h"
 #include "engine/base/status_macros.h"
-#include "engine/base/status_message.h"
 #include "engine/postgres/admin/loader.h"
 #include "engine/postgres/migrate.h"
 #include "engine/sqlite/load.h"
@@ -47,18 +45,6 @@ absl::StatusOr<ImportConfig> ReadImportConfig(const Settings& settings) {
   return config;
 }
 
-absl::StatusOr<importing::Source> OpenImportSource(const std::string& dir) {
-  RETURN_IF_ERROR(CheckIsDirectory(dir));
-  if (!engine::sqlite::HoldsStore(dir)) {
-    RETURN_IF_ERROR(importing::CheckHasHalosFiles(dir));
-    return importing::OpenHalosDirectory(dir);
-  }
-  RETURN_IF_ERROR(importing::CheckNoHalosFiles(dir));
-  RETURN_IF_ERROR(CheckDataDirectory(dir, /*may_make_store=*/false));
-  RETURN_IF_ERROR(CheckServerDirectory(dir));
-  return DataDirectorySource(dir);
-}
-
 // A dry run only checks that the target is empty, and gets null.
 absl::StatusOr<std::unique_ptr<engine::Loader>> OpenImportTarget(const ImportConfig& config) {
   if (config.database) {
@@ -87,19 +73,38 @@ absl::StatusOr<importing::Report> ImportFrom(const importing::Source& source,
   return importing::Import(source, target.get());
 }
 
+absl::StatusOr<importing::Report> MoveStore(const engine::sqlite::Directory& directory,
+                                            const ImportConfig& config) {
+  const std::string& dir = directory.path();
+  RETURN_IF_ERROR(engine::sqlite::CheckNotMoved(dir));
+  RETURN_IF_ERROR(CheckServerDirectory(dir));
+  const auto source = [&directory](engine::LoadSink& sink, engine::Timestamp, importing::Report&) {
+    return engine::sqlite::DumpStore(directory, schemas::Streams(), sink);
+  };
+  ASSIGN_OR_RETURN(const auto target, OpenImportTarget(config));
+  if (config.is_dry_run || directory.IsWritable()) {
+    return importing::Import(source, target.get(),
+                             std::bind_front(engine::sqlite::CommitMove, std::cref(directory)));
+  }
+  ASSIGN_OR_RETURN(importing::Report report, importing::Import(source, target.get()));
+  report.notes.push_back("do not serve the source again, which could not be marked as moved: " +
+                         dir + " is read-only");
+  return report;
+}
+
 absl::StatusOr<importing::Report> ImportFromDirectory(const ImportConfig& config) {
   const std::string& dir = config.from_data_dir;
-  ASSIGN_OR_RETURN(const auto source, OpenImportSource(dir));
-  ASSIGN_OR_RETURN(importing::Report report, ImportFrom(source, config));
-  if (config.is_dry_run || !engine::sqlite::HoldsStore(dir)) {
-    return report;
+  RETURN_IF_ERROR(CheckIsDirectory(dir));
+  if (!engine::sqlite::HoldsStore(dir)) {
+    RETURN_IF_ERROR(importing::CheckHasHalosFiles(dir));
+    ASSIGN_OR_RETURN(const auto source, importing::OpenHalosDirectory(dir));
+    return ImportFrom(source, config);
   }
-  // The import has committed, so a source that cannot be written does not fail it.
-  if (const absl::Status marked = engine::sqlite::MarkAsMoved(dir); !marked.ok()) {
-    report.notes.push_back("do not serve the source again, which could not be marked as moved: " +
-                           engine::MessageOf(marked));
-  }
-  return report;
+  RETURN_IF_ERROR(importing::CheckNoHalosFiles(dir));
+  using engine::sqlite::Directory;
+  ASSIGN_OR_RETURN(const Directory directory,
+                   config.is_dry_run ? Directory::OpenStopped(dir) : Directory::OpenForMoving(dir));
+  return MoveStore(directory, config);
 }
 
 // A dry run loses nothing, so it may read a database that is in use.

@@ -17,6 +17,7 @@
 #include "engine/base/logging.h"
 #include "engine/base/owner.h"
 #include "engine/base/status_macros.h"
+#include "engine/sqlite/moved_mark.h"
 
 namespace engine::sqlite::inline libhalo {
 
@@ -178,6 +179,8 @@ absl::StatusOr<Directory> Directory::OpenForWriting(const std::string& path, Dis
   RETURN_IF_ERROR(CheckLayout(directory.fd(), path));
   RETURN_IF_ERROR(TightenMode(path));
   RETURN_IF_ERROR(directory.Lock());
+  // A move may have ended just before the lock was free.
+  RETURN_IF_ERROR(CheckNotMoved(path));
   for (const char* name : {kDatabaseName, kLogName, "halo.db-shm", kMarkName, kLockName}) {
     RETURN_IF_ERROR(directory.CheckRegular(name));
     RETURN_IF_ERROR(TightenMode(directory.PathOf(name)));
@@ -189,6 +192,38 @@ absl::StatusOr<Directory> Directory::OpenForReading(const std::string& path) {
   ASSIGN_OR_RETURN(Fd fd, OpenDirectory(path));
   RETURN_IF_ERROR(CheckLayout(fd.get(), path));
   return Directory(path, SystemDisk(), std::move(fd));
+}
+
+absl::StatusOr<Directory> Directory::OpenStopped(const std::string& path) {
+  ASSIGN_OR_RETURN(Directory directory, OpenForReading(path));
+  directory.lock_ = Fd(openat(directory.fd(), kLockName, O_RDONLY | O_CLOEXEC));
+  if (directory.lock_.get() >= 0 || errno != ENOENT) {
+    RETURN_IF_ERROR(directory.LockStopped(LOCK_SH));
+  }
+  return directory;
+}
+
+absl::StatusOr<Directory> Directory::OpenForMoving(const std::string& path) {
+  ASSIGN_OR_RETURN(Directory directory, OpenForReading(path));
+  if (!directory.IsWritable()) {
+    return OpenStopped(path);
+  }
+  directory.lock_ =
+      Fd(openat(directory.fd(), kLockName, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
+  RETURN_IF_ERROR(directory.LockStopped(LOCK_EX));
+  LeaveToOwner(directory.PathOf(kLockName));
+  return directory;
+}
+
+absl::Status Directory::LockStopped(int operation) {
+  if (lock_.get() < 0) {
+    return DiskError("opening " + PathOf(kLockName));
+  }
+  if (!GUARD("import.stopped", flock(lock_.get(), operation | LOCK_NB) == 0)) {
+    return absl::FailedPreconditionError("data directory " + path_ +
+                                         " is in use by another process: stop its server first");
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Directory::Lock() {
@@ -220,6 +255,10 @@ absl::Status Directory::CheckRegular(const std::string& name) const {
 std::int64_t Directory::SizeOf(const std::string& name) const {
   struct stat info = {};
   return fstatat(fd(), name.c_str(), &info, AT_SYMLINK_NOFOLLOW) == 0 ? info.st_size : -1;
+}
+
+bool Directory::IsWritable() const {
+  return eaccess(path_.c_str(), W_OK) == 0;
 }
 
 absl::StatusOr<std::string> Directory::ReadFile(const std::string& name) const {

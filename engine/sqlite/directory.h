@@ -22,15 +22,22 @@ absl::Status CheckFileSystem(const std::string& path, std::uint64_t type);
 
 class Directory {
  public:
-  // Creates the directory if it is missing, and takes its lock. `disk` must outlive the object.
+  // Creates the directory if it is missing, and takes its lock. Refuses a store that has moved.
+  // `disk` must outlive the object.
   static absl::StatusOr<Directory> OpenForWriting(const std::string& path, Disk& disk);
   // Changes nothing. Fails with kNotFound if there is no directory.
   static absl::StatusOr<Directory> OpenForReading(const std::string& path);
+  // Works as OpenForReading, and keeps writers out. Fails with kFailedPrecondition if there is one.
+  // A directory without a lock file, such as that of a backup, stays open to them.
+  static absl::StatusOr<Directory> OpenStopped(const std::string& path);
+  // Works as OpenStopped, but keeps everybody else out. It makes a missing lock file if it may.
+  static absl::StatusOr<Directory> OpenForMoving(const std::string& path);
 
   // Refuses a symbolic link, pipe or device of this name.
   absl::Status CheckRegular(const std::string& name) const;
   // Returns -1 for a missing file.
   std::int64_t SizeOf(const std::string& name) const;
+  bool IsWritable() const;
   bool Has(const std::string& name) const { return SizeOf(name) >= 0; }
   absl::StatusOr<std::string> ReadFile(const std::string& name) const;
   // Replaces any file of this name with an empty one.
@@ -47,6 +54,7 @@ class Directory {
   Directory(std::string path, Disk& disk, Fd fd)
       : path_(std::move(path)), disk_(&disk), fd_(std::move(fd)) {}
   absl::Status Lock();
+  absl::Status LockStopped(int operation);
 
   std::string path_;
   Disk* disk_;

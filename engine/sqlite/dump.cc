@@ -2,8 +2,6 @@
 #include <set>
 
 #include <absl/strings/str_format.h>
-#include <fcntl.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include "engine/base/guard.h"
@@ -112,17 +110,11 @@ absl::StatusOr<Catalogue> ReadStoppedCatalogue(const std::string& dir) {
 }
 
 absl::Status DumpStore(const std::string& dir, const Catalogue& known, LoadSink& sink) {
-  ASSIGN_OR_RETURN(const auto directory, Directory::OpenForReading(dir));
-  // A backup has no lock file.
-  const Fd lock(openat(directory.fd(), kLockName, O_RDONLY | O_CLOEXEC));
-  if (lock.get() < 0 && errno != ENOENT) {
-    return DiskError("opening " + directory.PathOf(kLockName));
-  }
-  const bool is_stopped = lock.get() < 0 || flock(lock.get(), LOCK_SH | LOCK_NB) == 0;
-  if (!GUARD("import.stopped", is_stopped)) {
-    return absl::FailedPreconditionError("data directory " + dir +
-                                         " is in use by another process: stop its server first");
-  }
+  ASSIGN_OR_RETURN(const auto directory, Directory::OpenStopped(dir));
+  return DumpStore(directory, known, sink);
+}
+
+absl::Status DumpStore(const Directory& directory, const Catalogue& known, LoadSink& sink) {
   ASSIGN_OR_RETURN(const auto connection, OpenStopped(directory));
   ASSIGN_OR_RETURN(const auto tables, TablesToDump(*connection));
   RETURN_IF_ERROR(CheckStreamsKnown(*connection, known));

@@ -91,7 +91,9 @@ class SqliteLoader final : public Loader {
         return DiskError("creating " + final_path_);
       }
     }
-    RETURN_IF_ERROR(directory_.Rename(kNewName, kDatabaseName));
+    if (const absl::Status renamed = directory_.Rename(kNewName, kDatabaseName); !renamed.ok()) {
+      return directory_.Has(kDatabaseName) ? absl::UnknownError(renamed.message()) : renamed;
+    }
     // The mark keeps older releases out and reveals a lost file. The first start writes it too.
     OpenMark(directory_, 1).status().IgnoreError();
     LeaveToOwner(final_path_ + "/" + kMarkName);  // The directory may have a new name by now.

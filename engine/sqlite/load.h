@@ -7,6 +7,7 @@
 namespace engine::sqlite::inline libhalo {
 
 class Connection;
+class Directory;
 
 // Says whether the directory has files of a store, in the current or an earlier format.
 bool HoldsStore(const std::string& dir);
@@ -17,6 +18,8 @@ absl::StatusOr<Catalogue> ReadStoppedCatalogue(const std::string& dir);
 // Gives `sink` all that the directory holds, and changes nothing. Fails with kFailedPrecondition if
 // a server has it open, or if it has data in a table or stream that this release does not know.
 absl::Status DumpStore(const std::string& dir, const Catalogue& known, LoadSink& sink);
+// Does the same for a caller that keeps the writers out for longer.
+absl::Status DumpStore(const Directory& directory, const Catalogue& known, LoadSink& sink);
 absl::Status DumpJournal(Connection& connection, LoadSink& sink);
 
 // Fails with TargetNotEmptyError unless `dir` is missing or empty. The remains of an interrupted

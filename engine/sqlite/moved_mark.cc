@@ -1,51 +1,64 @@
 #include "engine/sqlite/moved_mark.h"
 
-#include <cerrno>
 #include <filesystem>
 
-#include <fcntl.h>
-#include <unistd.h>
-
-#include "engine/base/disk.h"
-#include "engine/base/owner.h"
+#include "engine/base/guard.h"
+#include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 
 namespace engine::sqlite::inline libhalo {
 namespace {
 
-constexpr char kMovedMark[] = "/moved";
+constexpr char kMovedName[] = "moved";
+
+absl::Status MarkAsMoved(const Directory& source) {
+  RETURN_IF_ERROR(source.Create(kMovedName).status());
+  return source.disk().Sync(source.fd()) == 0 ? absl::OkStatus()
+                                              : SyncError("syncing directory " + source.path());
+}
+
+std::string AdviceToReclaim(const std::string& dir) {
+  return "run `halo store reclaim --data-dir " + dir + "`";
+}
 
 }  // namespace
 
-absl::Status MarkAsMoved(const std::string& dir) {
-  const std::string path = dir + kMovedMark;
-  const Fd mark(open(path.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
-  const Fd folder(open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (mark.get() < 0 || SystemDisk().Sync(folder.get()) != 0) {
-    return DiskError("making " + path);
+absl::Status CommitMove(const Directory& source, Loader& target) {
+  absl::Status status = MarkAsMoved(source);
+  status = status.ok() ? target.Commit()
+                       : absl::Status(status.code(),
+                                      "the source cannot be marked as moved: " + MessageOf(status));
+  if (GUARD_AGAINST("move.unknown-commit", absl::IsUnknown(status))) {
+    return absl::UnknownError(MessageOf(status) +
+                              "; the source is marked as moved, so if the target stays empty, " +
+                              AdviceToReclaim(source.path()));
   }
-  LeaveToOwner(path);
-  return absl::OkStatus();
+  if (!status.ok()) {
+    source.disk().Remove(source.fd(), kMovedName);
+  }
+  return status;
 }
 
 absl::Status RemoveMovedMark(const std::string& dir) {
-  const std::string path = dir + kMovedMark;
-  if (unlink(path.c_str()) == 0) {
-    return absl::OkStatus();
+  if (CheckNotMoved(dir).ok()) {
+    return absl::NotFoundError(dir + " is not marked as moved");
   }
-  return errno == ENOENT ? absl::NotFoundError(dir + " is not marked as moved")
-                         : DiskError("removing " + path);
+  ASSIGN_OR_RETURN(const Directory directory, Directory::OpenStopped(dir));
+  return directory.disk().Remove(directory.fd(), kMovedName) == 0
+             ? absl::OkStatus()
+             : DiskError("removing " + directory.PathOf(kMovedName));
 }
 
 absl::Status CheckNotMoved(const std::string& dir) {
   std::error_code error;
-  if (!std::filesystem::exists(dir + kMovedMark, error)) {
+  if (!std::filesystem::exists(dir + "/" + kMovedName, error)) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(
       "an import has moved the store out of " + dir +
-      ", which lacks all later writes; use the target of the import or copy, or if nobody has "
-      "used that, run `halo store reclaim --data-dir " +
-      dir + "`");
+      ", which lacks all later writes; use the target of the import or copy, or if that is empty "
+      "or nobody has used it, " +
+      AdviceToReclaim(dir));
 }
 
 }  // namespace engine::sqlite::inline libhalo

@@ -11,7 +11,6 @@
 #include "engine/sqlite/backend.h"
 #include "engine/sqlite/catalogue.h"
 #include "engine/sqlite/load.h"
-#include "engine/sqlite/moved_mark.h"
 #include "engine/store/own_streams.h"
 
 namespace engine::inline libhalo {
@@ -72,7 +71,6 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenBackendAt(const std::string& where,
     return memory::Open(catalogue, *options.clock, &SystemClock());
   }
   if (!IsPostgresAddress(where)) {
-    RETURN_IF_ERROR(sqlite::CheckNotMoved(where));
     // If this fails, the store is new, or Open reports the cause.
     if (const auto stored = file::ReadCatalogue(where); stored.ok()) {
       RETURN_IF_ERROR(CheckSameProgram(*stored, catalogue));

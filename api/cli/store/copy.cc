@@ -1,11 +1,14 @@
 // `halo store copy` and `halo store reclaim`. They work on any store, and decode none of its
 // records.
 
+#include <algorithm>
+
 #include "api/cli/core/nouns.h"
 #include "api/cli/core/progress.h"
 #include "api/cli/core/report.h"
 #include "api/cli/store/store.h"
 #include "engine/backend/load_checker.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/postgres/admin/dump.h"
@@ -43,19 +46,13 @@ bool NamesOneStore(const StorageFlags& flags) {
   return flags.data_dir.empty() != flags.database_url_file.empty();
 }
 
-absl::StatusOr<engine::Catalogue> CatalogueToCopy(const StorageFlags& from) {
-  engine::Catalogue stored;
-  if (from.data_dir.empty()) {
-    ASSIGN_OR_RETURN(const auto database, DatabaseOptionsOf(from));
-    ASSIGN_OR_RETURN(stored, engine::postgres::ReadCatalogue(database));
-  } else if (engine::sqlite::HoldsStore(from.data_dir)) {
-    RETURN_IF_ERROR(engine::sqlite::CheckNotMoved(from.data_dir));
-    ASSIGN_OR_RETURN(stored, engine::sqlite::ReadStoppedCatalogue(from.data_dir));
-  }
-  if (stored.empty()) {
-    return absl::NotFoundError("the source has no store");
-  }
-  return StreamsToOpen(std::move(stored), Stores::kAny);
+absl::Status NoSourceError() {
+  return absl::NotFoundError("the source has no store");
+}
+
+absl::StatusOr<engine::Catalogue> CatalogueToCopy(const absl::StatusOr<engine::Catalogue>& stored) {
+  RETURN_IF_ERROR(stored.status());
+  return stored->empty() ? NoSourceError() : StreamsToOpen(*stored, Stores::kAny);
 }
 
 absl::StatusOr<std::unique_ptr<engine::Loader>> BeginCopyTo(const StorageFlags& to,
@@ -72,31 +69,72 @@ absl::StatusOr<std::unique_ptr<engine::Loader>> BeginCopyTo(const StorageFlags& 
   return engine::postgres::BeginLoad(catalogue, database);
 }
 
-absl::Status DumpSource(const CopyFlags& flags, const engine::Catalogue& catalogue,
-                        engine::LoadSink& sink) {
-  if (!flags.from.data_dir.empty()) {
-    return engine::sqlite::DumpStore(flags.from.data_dir, catalogue, sink);
-  }
-  if (flags.moves) {
-    ASSIGN_OR_RETURN(const auto source, OpenStore(flags.from, Stores::kAny));
-    RETURN_IF_ERROR(
-        CheckNoReplicaRuns(*source, "so a move would lose its later writes; stop it first"));
-  }
-  ASSIGN_OR_RETURN(const auto database, DatabaseOptionsOf(flags.from));
-  return engine::postgres::DumpDatabase(catalogue, database, /*skipped_table=*/nullptr, sink)
-      .status();
+// This stream came with the barrier. It also tells of an import or a copy that has left it out.
+bool NeedsBarrier(const engine::Catalogue& catalogue) {
+  return std::ranges::count(catalogue, "halo-unique-indexes", &engine::StreamSpec::name) > 0;
 }
 
-// Returns the number of records.
-absl::StatusOr<std::uint64_t> CopyAndVerify(const CopyFlags& flags) {
-  ASSIGN_OR_RETURN(const engine::Catalogue catalogue, CatalogueToCopy(flags.from));
-  ASSIGN_OR_RETURN(const auto target, BeginCopyTo(flags.to, catalogue));
+using DumpInto = std::function<absl::Status(const engine::Catalogue&, engine::LoadSink&)>;
+using CommitCopy = std::function<absl::Status(engine::Loader&)>;
+
+// This and the next two return the number of records.
+absl::StatusOr<std::uint64_t> CopyAndVerify(const engine::Catalogue& catalogue,
+                                            const StorageFlags& to, const DumpInto& dump,
+                                            const CommitCopy& commit) {
+  ASSIGN_OR_RETURN(const auto target, BeginCopyTo(to, catalogue));
+  if (NeedsBarrier(catalogue)) {
+    RETURN_IF_ERROR(target->RaiseBarrier());
+  }
   CountingChecker sent(target.get());
-  RETURN_IF_ERROR(DumpSource(flags, catalogue, sent));
+  RETURN_IF_ERROR(dump(catalogue, sent));
   RETURN_IF_ERROR(sent.Finish());
   RETURN_IF_ERROR(sent.VerifyCopy(catalogue, *target));
-  RETURN_IF_ERROR(target->Commit());
+  RETURN_IF_ERROR(commit(*target));
   return sent.records();
+}
+
+absl::StatusOr<std::uint64_t> MoveDirectory(const std::string& dir, const StorageFlags& to) {
+  if (!engine::sqlite::HoldsStore(dir)) {
+    return NoSourceError();
+  }
+  ASSIGN_OR_RETURN(const auto source, engine::sqlite::Directory::OpenForMoving(dir));
+  RETURN_IF_ERROR(engine::sqlite::CheckNotMoved(dir));
+  ASSIGN_OR_RETURN(const auto catalogue,
+                   CatalogueToCopy(engine::sqlite::ReadStoppedCatalogue(dir)));
+  const auto dump = [&source](const engine::Catalogue& known, engine::LoadSink& sink) {
+    return engine::sqlite::DumpStore(source, known, sink);
+  };
+  return CopyAndVerify(catalogue, to, dump,
+                       std::bind_front(engine::sqlite::CommitMove, std::cref(source)));
+}
+
+absl::StatusOr<std::uint64_t> CopyDatabase(const CopyFlags& flags) {
+  ASSIGN_OR_RETURN(const auto database, DatabaseOptionsOf(flags.from));
+  ASSIGN_OR_RETURN(const auto catalogue,
+                   CatalogueToCopy(engine::postgres::ReadCatalogue(database)));
+  const auto dump = [&database](const engine::Catalogue& known, engine::LoadSink& sink) {
+    return engine::postgres::DumpDatabase(known, database, /*skipped_table=*/nullptr, sink)
+        .status();
+  };
+  if (!flags.moves) {
+    return CopyAndVerify(catalogue, flags.to, dump, &engine::Loader::Commit);
+  }
+  ASSIGN_OR_RETURN(const auto source, OpenStore(flags.from, Stores::kAny));
+  RETURN_IF_ERROR(
+      CheckNoReplicaRuns(*source, "so a move would lose its later writes; stop it first"));
+  // No lock keeps programs out of a database, and one may come and go during the copy.
+  const auto never = engine::Deadline::Infinite();
+  ASSIGN_OR_RETURN(const auto before, source->journal().Tails(never));
+  return CopyAndVerify(catalogue, flags.to, dump, [&](engine::Loader& target) -> absl::Status {
+    ASSIGN_OR_RETURN(const auto after, source->journal().Tails(never));
+    const auto digest = &engine::StreamTail::digest;
+    if (!GUARD("move.source-unchanged", std::ranges::equal(before, after, {}, digest, digest))) {
+      return absl::FailedPreconditionError(
+          "the source took writes during the copy, which a move would lose; stop all its programs "
+          "and try again");
+    }
+    return target.Commit();
+  });
 }
 
 absl::Status AfterCommit(const absl::Status& status, const std::string& advice) {
@@ -120,12 +158,11 @@ absl::Status CopyStore(const CopyFlags& given, Format format, std::ostream& out)
       end->database_url = database.url;
     }
   }
-  ASSIGN_OR_RETURN(const std::uint64_t records, CopyAndVerify(flags));
-  const bool is_moved = flags.moves || !flags.from.data_dir.empty();
-  if (!flags.from.data_dir.empty()) {
-    RETURN_IF_ERROR(AfterCommit(engine::sqlite::MarkAsMoved(flags.from.data_dir),
-                                "do not use the source again, which is not marked as moved"));
-  } else if (!is_moved) {
+  const std::string& dir = flags.from.data_dir;
+  ASSIGN_OR_RETURN(const std::uint64_t records,
+                   dir.empty() ? CopyDatabase(flags) : MoveDirectory(dir, flags.to));
+  const bool is_moved = flags.moves || !dir.empty();
+  if (!is_moved) {
     RETURN_IF_ERROR(AfterCommit(DetachCopy(flags.to), "run `halo store detach` on it"));
   }
   const JsonValue result = JsonObject{{"records", records}, {"moved", is_moved}};

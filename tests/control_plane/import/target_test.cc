@@ -115,6 +115,30 @@ TEST_P(ImportToPostgresTest, TheSecondOfTwoImportsIsRefused) {
   Must(second->WaitForErrorLine("target database is not empty", engine::Deadline::Infinite()));
 }
 
+TEST_P(ImportToPostgresTest, NoServerGetsIntoTheSourceDuringTheCommitOrAfterAKill) {
+  WriteExample();
+  ASSERT_THAT(Outcome({{support::Program("halo-server"), "import", "--from-data-dir",
+                        PathOf("source"), "--data-dir", PathOf("own")}}),
+              StartsWith("0 "));
+  support::Session holder(store->owner_url());
+  ASSERT_TRUE(holder
+                  .Run(R"sql(select pg_advisory_lock(1);
+      create function pause() returns trigger language plpgsql
+        as $$ begin perform pg_advisory_xact_lock(1); return null; end $$;
+      create constraint trigger pause after insert on halo_journal initially deferred
+        for each row execute function pause())sql")
+                  .ok);
+  const auto open = [this] {
+    return engine::file::Open(schemas::Streams(), {.dir = PathOf("own")}).status().ToString();
+  };
+  const auto process = Must(support::Process::Start(Command({"--from-data-dir", PathOf("own")})));
+  ASSERT_TRUE(SessionsWaitForLocks(store->owner_url(), 1));
+  EXPECT_THAT(open(), HasSubstr("in use"));
+  process->Signal(SIGKILL);
+  Must(process->Wait(engine::Deadline::Infinite()));
+  EXPECT_THAT(open(), HasSubstr("has moved the store"));
+}
+
 TEST_P(ImportToPostgresTest, ACopyThatDiffersIsNotCommitted) {
   WriteExample();
   for (const std::string damage : {"delete from halo_journal where stream_id = 1 and position = 2",
