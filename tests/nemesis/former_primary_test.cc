@@ -152,7 +152,7 @@ TEST_F(FormerPrimaryTest, AStartingProcessTakesTheHighestTimeline) {
   const postgres::Options both = OptionsOf({old_.get(), new_.get()});
   EXPECT_EQ(postgres::Inspect(both).value().inactive_slots, 1);
   const postgres::Statement slots{"", "select 1 from pg_replication_slots"};
-  postgres::LongTransaction exporter(postgres::ConnectToFirst(both).value());
+  postgres::LongTransaction exporter(postgres::ConnectForTool(both).value());
   EXPECT_EQ(exporter.Run(slots).value().rows(), 1);
 }
 

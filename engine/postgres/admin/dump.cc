@@ -100,10 +100,10 @@ absl::StatusOr<DumpRemarks> ReadRemarks(LongTransaction& transaction, const Stat
 
 absl::StatusOr<DumpRemarks> DumpDatabase(const Catalogue& known, const Options& options,
                                          const char* skipped_table, LoadSink& sink) {
-  ASSIGN_OR_RETURN(auto connection, ConnectToFirst(options));
-  ASSIGN_OR_RETURN(const std::string schema, SchemaToDump(*connection));
-  const Statements statements(schema);
+  ASSIGN_OR_RETURN(auto connection, ConnectForTool(options));
   LongTransaction transaction(std::move(connection));
+  ASSIGN_OR_RETURN(const std::string schema, SchemaToDump(transaction.connection()));
+  const Statements statements(schema);
   std::vector<Statement> locks = {statements.scan_lock};
   for (const SideTable& table : SideTables()) {
     const std::string name = statements.quoted_schema + "." + table.name;
@@ -116,6 +116,10 @@ absl::StatusOr<DumpRemarks> DumpDatabase(const Catalogue& known, const Options& 
                       .status());
   // A policy that hides rows must be an error, not a shorter dump.
   RETURN_IF_ERROR(transaction.Run({"", "set local row_security = off"}).status());
+  // The server would be silent for as long as it sorts a whole stream.
+  for (const char* setting : {"set local enable_sort = off", "set local jit = off"}) {
+    RETURN_IF_ERROR(transaction.Run({"", setting}).status());
+  }
   RETURN_IF_ERROR(CheckStreamsAreKnown(transaction, known));
   RETURN_IF_ERROR(transaction.ReadJournal(statements, known, sink));
   for (const SideTable& table : SideTables()) {

@@ -51,7 +51,7 @@ struct ForeignTransaction final : SqlTransaction {
 absl::StatusOr<std::unique_ptr<SqlTransaction>> BeginForeignWith(const Options& options,
                                                                  bool writes,
                                                                  const std::string& begin) {
-  ASSIGN_OR_RETURN(auto connection, ConnectToFirst(options));
+  ASSIGN_OR_RETURN(auto connection, ConnectForTool(options, writes));
   if (writes) {
     WarnOfLoggedParameters(*connection, Deadline::After(options.request_timeout));
   }

@@ -3,37 +3,17 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/admin/exposure.h"
-#include "engine/postgres/client/connection.h"
+#include "engine/postgres/client/server_picker.h"
 #include "engine/postgres/client/sqlstate.h"
 #include "engine/postgres/client/url_source.h"
 
 namespace engine::postgres::inline libhalo {
 namespace {
 
-constexpr Duration kForeignConnectTime = std::chrono::seconds(5);
-
 class ForeignSession final : public SqlSession {
  public:
-  static absl::StatusOr<std::unique_ptr<SqlSession>> Open(const ServerParams& server,
-                                                          const Connection::OnBlocked& check) {
-    RETURN_IF_ERROR(check());
-    const Deadline deadline = Deadline::After(kForeignConnectTime);
-    ASSIGN_OR_RETURN(auto connection,
-                     Connection::Connect(server, deadline, std::make_shared<Stats>(), check));
-    auto session = std::make_unique<ForeignSession>(std::move(connection), check);
-    ASSIGN_OR_RETURN(const auto standby,
-                     session->Run({{"select pg_catalog.pg_is_in_recovery()::text"}}, deadline));
-    if (standby[0][0] == "true") {
-      return absl::UnavailableError(Describe(server) + " is a standby");
-    }
-    WarnOfLoggedParameters(*session->connection_, deadline);
-    return session;
-  }
-
   ForeignSession(std::unique_ptr<Connection> connection, Connection::OnBlocked check)
-      : connection_(std::move(connection)), check_(std::move(check)) {
-    connection_->set_on_blocked(check_);
-  }
+      : connection_(std::move(connection)), check_(std::move(check)) {}
 
   absl::StatusOr<std::vector<SqlRow>> Run(const std::vector<SqlStep>& steps,
                                           Deadline deadline) override {
@@ -67,22 +47,19 @@ class ForeignSession final : public SqlSession {
   const Connection::OnBlocked check_;
 };
 
-absl::StatusOr<std::unique_ptr<SqlSession>> OpenFirstWritable(
-    const std::shared_ptr<UrlSource>& url, const std::function<bool()>& is_wanted) {
+absl::StatusOr<std::unique_ptr<SqlSession>> OpenOnPrimary(const std::shared_ptr<UrlSource>& url,
+                                                          const std::function<bool()>& is_wanted) {
   const auto check = [is_wanted] {
     return GUARD("mirror.gives-up", is_wanted())
                ? absl::OkStatus()
                : absl::CancelledError("the session is no longer wanted");
   };
-  absl::Status first_failure;
-  for (const ServerParams& server : url->Read()) {
-    auto session = ForeignSession::Open(server, check);
-    if (session.ok()) {
-      return session;
-    }
-    first_failure.Update(session.status());
-  }
-  return first_failure;
+  RETURN_IF_ERROR(check());
+  absl::StatusOr<PickedServer> picked =
+      ServerPicker(std::make_shared<Stats>()).PickEvenStandby(url->Read(), check);
+  RETURN_IF_ERROR(picked.ok() ? picked->CheckIsNoStandby() : picked.status());
+  WarnOfLoggedParameters(*picked->connection, Deadline::After(kConnectAttempt));
+  return std::make_unique<ForeignSession>(std::move(picked->connection), check);
 }
 
 }  // namespace
@@ -90,9 +67,8 @@ absl::StatusOr<std::unique_ptr<SqlSession>> OpenFirstWritable(
 absl::StatusOr<SqlConnector> ForeignConnector(const Options& options) {
   ASSIGN_OR_RETURN(auto servers,
                    ParseAddress(options.url, options.insecure_tls, options.application_name));
-  return SqlConnector(
-      std::bind_front(OpenFirstWritable,
-                      std::make_shared<UrlSource>(std::move(servers), options.read_url, options)));
+  return SqlConnector(std::bind_front(
+      OpenOnPrimary, std::make_shared<UrlSource>(std::move(servers), options.read_url, options)));
 }
 
 }  // namespace engine::postgres::inline libhalo

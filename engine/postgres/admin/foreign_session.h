@@ -8,8 +8,7 @@
 namespace engine::postgres::inline libhalo {
 
 // Checks the URL as ParseAddress does, without connecting. The connector reads the URL again each
-// time, and takes the first server that is no standby. Its sessions prepare nothing, so they work
-// through a pooler.
+// time, and takes the newest primary. Its sessions prepare nothing, so they work through a pooler.
 absl::StatusOr<SqlConnector> ForeignConnector(const Options& options);
 
 }  // namespace engine::postgres::inline libhalo

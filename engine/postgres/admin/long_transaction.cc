@@ -16,18 +16,20 @@ where name in ('statement_timeout', 'log_parameter_max_length_on_error',
 
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Connection>> ConnectToFirst(const Options& options) {
-  ASSIGN_OR_RETURN(const auto servers, FindCurrentServers(options));
-  absl::Status first_failure;
-  for (const ServerParams& server : servers) {
-    auto connection = Connection::Connect(server, Deadline::After(std::chrono::seconds(5)),
-                                          std::make_shared<Stats>());
-    if (connection.ok()) {
-      return connection;
-    }
-    first_failure.Update(connection.status());
-  }
-  return first_failure;
+absl::StatusOr<std::unique_ptr<Connection>> ConnectForTool(const Options& options, bool writes) {
+  const std::string url = options.read_url ? options.read_url().value_or(options.url) : options.url;
+  ASSIGN_OR_RETURN(const auto hosts,
+                   ParseAddress(url, options.insecure_tls, options.application_name));
+  ASSIGN_OR_RETURN(PickedServer picked,
+                   ServerPicker(std::make_shared<Stats>()).PickEvenStandby(hosts));
+  RETURN_IF_ERROR(writes ? picked.CheckIsNoStandby() : absl::OkStatus());
+  picked.connection->silence_limits().patience = options.request_timeout;
+  return std::move(picked.connection);
+}
+
+LongTransaction::LongTransaction(std::unique_ptr<Connection> connection)
+    : connection_(std::move(connection)) {
+  connection_->silence_limits().longest = kLongStatementTime;
 }
 
 absl::Status LongTransaction::Begin(const Statement& begin, const std::vector<Statement>& locks) {

@@ -1,6 +1,6 @@
 // LongTransaction runs an import or an export on a connection of its own. ReadJournal has no limit
-// of time, and each other statement has ten minutes. One thread; calls block. Destruction rolls it
-// back.
+// of time while rows arrive, and each other statement has ten minutes. A frozen server ends a call
+// sooner (client/silence.h). One thread; calls block. Destruction rolls it back.
 
 #pragma once
 
@@ -12,14 +12,14 @@ namespace engine::postgres::inline libhalo {
 
 inline constexpr Duration kLongStatementTime = std::chrono::minutes(10);
 
-// Connects to the first server of the URL that answers and is no former primary, even to a standby
-// or an old version.
-absl::StatusOr<std::unique_ptr<Connection>> ConnectToFirst(const Options& options);
+// Reads the URL anew, and connects to the server of ServerPicker::PickEvenStandby, even to an old
+// version. It refuses a standby if the caller `writes`.
+absl::StatusOr<std::unique_ptr<Connection>> ConnectForTool(const Options& options,
+                                                           bool writes = false);
 
 class LongTransaction {
  public:
-  explicit LongTransaction(std::unique_ptr<Connection> connection)
-      : connection_(std::move(connection)) {}
+  explicit LongTransaction(std::unique_ptr<Connection> connection);
 
   Connection& connection() { return *connection_; }
 

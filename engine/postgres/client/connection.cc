@@ -138,7 +138,8 @@ Connection::Connection(PGconn* raw, const ServerParams& server, std::shared_ptr<
       role_(RoleOf(server)),
       stats_(std::move(stats)),
       connected_at_(SystemClock().SinceBoot()),
-      mark_(kMarkClass << 32 | Signed(SystemRandom().Below(std::uint64_t{1} << 32))) {
+      mark_(kMarkClass << 32 | Signed(SystemRandom().Below(std::uint64_t{1} << 32))),
+      silence_limits_{server} {
   PQsetnonblocking(raw_, 1);
   PQsetNoticeReceiver(raw_, &Connection::OnNotice, this);
   ++stats_->connects;
@@ -196,6 +197,7 @@ absl::Status Connection::Lost(std::string_view what) {
 }
 
 absl::Status Connection::Wait(short events, Deadline deadline) {
+  Silence silence(silence_limits_);
   while (!WaitForSocket(raw_, events, deadline.EarlierOf(Deadline::After(kOverdue)))) {
     RETURN_IF_ERROR(CloseOnError(shutdown_ ? shutdown_->NoteNoAnswer() : absl::OkStatus()));
     if (deadline.HasPassed()) {
@@ -203,9 +205,11 @@ absl::Status Connection::Wait(short events, Deadline deadline) {
       stats_->CountError(DbError::kTimeout);
       return absl::DeadlineExceededError("the database did not answer in time");
     }
-    if (on_blocked_) {
-      RETURN_IF_ERROR(CloseOnError(on_blocked_()));
-    }
+    RETURN_IF_ERROR(CloseOnError(on_blocked_ ? on_blocked_() : absl::OkStatus()));
+    RETURN_IF_ERROR(CloseOnError(silence.Check([&] {
+      return deadline.HasPassed() || (shutdown_ && !shutdown_->NoteNoAnswer().ok()) ||
+             WaitForSocket(raw_, events, Deadline::After(Duration::zero()));
+    })));
   }
   return absl::OkStatus();
 }
@@ -512,9 +516,11 @@ absl::StatusOr<std::vector<int>> Connection::WaitForNotifications(Deadline deadl
 }
 
 absl::Status Connection::WithPqxx(const std::function<absl::Status(pqxx::nontransaction&)>& body) {
-  if (closed_) {
-    return Lost("not usable");
-  }
+  return closed_ ? Lost("not usable")
+                 : WatchBlockingCall(silence_limits_, descriptor(), [&] { return RunPqxx(body); });
+}
+
+absl::Status Connection::RunPqxx(const std::function<absl::Status(pqxx::nontransaction&)>& body) {
   try {
     pqxx::nontransaction work(*pqxx_);
     const absl::Status status = body(work);

@@ -27,6 +27,7 @@
 #include "engine/postgres/client/pqxx_shim.h"
 #include "engine/postgres/client/result.h"
 #include "engine/postgres/client/shutdown.h"
+#include "engine/postgres/client/silence.h"
 #include "engine/postgres/client/stats.h"
 #include "engine/postgres/options.h"
 
@@ -106,7 +107,8 @@ class Connection {
   // open, when the deadline passes or the descriptor `interrupt` becomes readable.
   absl::StatusOr<std::vector<int>> WaitForNotifications(Deadline deadline, int interrupt);
 
-  // Runs `body` with libpqxx, without a deadline, and turns what it throws into a status.
+  // Runs `body` with libpqxx, and turns what it throws into a status. It has no deadline, but the
+  // limits of silence apply.
   absl::Status WithPqxx(const std::function<absl::Status(pqxx::nontransaction&)>& body);
 
   // Returns the warnings (see Result) since the last call. For use inside WithPqxx.
@@ -127,6 +129,8 @@ class Connection {
   // `on_blocked` is called when a reply is overdue or a lock was not granted. It must not block.
   // Its error ends the wait for an overdue reply, and closes the connection.
   void set_on_blocked(OnBlocked on_blocked) { on_blocked_ = std::move(on_blocked); }
+  // They end every wait for a reply, and close the connection.
+  SilenceLimits& silence_limits() { return silence_limits_; }
   void set_shutdown(std::shared_ptr<Shutdown> shutdown) { shutdown_ = std::move(shutdown); }
   // Looks, without waiting, whether the server has closed it while nobody asked; then it is closed
   // here too.
@@ -173,6 +177,7 @@ class Connection {
   absl::StatusOr<Result> Next(Deadline deadline);
   absl::StatusOr<Result> NextOfStep(Deadline deadline);
   absl::Status Wait(short events, Deadline deadline);
+  absl::Status RunPqxx(const std::function<absl::Status(pqxx::nontransaction&)>& body);
   absl::Status Lost(std::string_view what);
   absl::Status Fail(const Result& result);
   // Tells the metrics, and the log where it was slow, of a step that took from `begin` to now;
@@ -190,6 +195,7 @@ class Connection {
   const std::shared_ptr<Stats> stats_;
   const Duration connected_at_;
   const std::int64_t mark_;
+  SilenceLimits silence_limits_;
   OnBlocked on_blocked_;
   std::shared_ptr<Shutdown> shutdown_;
   std::function<bool()> has_old_login_;

@@ -1,6 +1,7 @@
 #include "engine/postgres/client/server_picker.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include <absl/strings/str_format.h>
 
@@ -28,10 +29,16 @@ absl::Status TwoPrimariesError(const std::string& one, const std::string& other)
 
 }  // namespace
 
+absl::Status PickedServer::CheckIsNoStandby() const {
+  return facts.in_recovery ? absl::UnavailableError(Describe(address) + " is a standby")
+                           : absl::OkStatus();
+}
+
 // The state of one call.
 struct ServerPicker::Search {
   std::optional<ServerParams> last_writable;
   Admit admit;
+  Connection::OnBlocked on_blocked;
   bool asks_all = false;
   bool has_one_server = false;
   std::vector<PickedServer> answers;  // Of a search that asks all.
@@ -152,14 +159,27 @@ absl::StatusOr<PickedServer> ServerPicker::Pick(const std::vector<ServerParams>&
 }
 
 absl::StatusOr<std::vector<PickedServer>> ServerPicker::CurrentServers(
-    const std::vector<ServerParams>& hosts, Deadline deadline) {
+    const std::vector<ServerParams>& hosts, Deadline deadline,
+    const Connection::OnBlocked& on_blocked) {
   Search search;
+  search.on_blocked = on_blocked;
   search.asks_all = true;
   RETURN_IF_ERROR(TryHosts(hosts, deadline, search).status());
   if (search.answers.empty()) {
     return search.Failure();
   }
   return std::move(search.answers);
+}
+
+absl::StatusOr<PickedServer> ServerPicker::PickEvenStandby(
+    const std::vector<ServerParams>& hosts, const Connection::OnBlocked& on_blocked) {
+  ASSIGN_OR_RETURN(
+      std::vector<PickedServer> current,
+      CurrentServers(hosts, Deadline::After(kConnectAttempt * std::ssize(hosts)), on_blocked));
+  return std::move(*std::ranges::min_element(current, {}, [](const PickedServer& server) {
+    return std::tuple(!server.facts.takes_writes(), server.facts.in_recovery,
+                      server.facts.is_subscriber);
+  }));
 }
 
 absl::StatusOr<std::optional<PickedServer>> ServerPicker::TryHosts(
@@ -204,7 +224,7 @@ std::optional<PickedServer> ServerPicker::TryHost(const ServerParams& host, Dead
   std::size_t left = servers->size();
   for (const ServerParams& server : search.InOrder(*servers)) {
     const Deadline share = search.Share(deadline, left--);
-    absl::StatusOr<PickedServer> asked = Ask(server, share);
+    absl::StatusOr<PickedServer> asked = Ask(server, share, search.on_blocked);
     if (!asked.ok()) {
       search.Note(server, asked.status());
     } else if (search.asks_all) {
@@ -240,13 +260,15 @@ std::optional<PickedServer> ServerPicker::TryServer(PickedServer asked, Deadline
 }
 
 // The query shares the deadline: a pooler whose server is away accepts the login and then waits.
-absl::StatusOr<PickedServer> ServerPicker::Ask(const ServerParams& server,
-                                               Deadline deadline) const {
+absl::StatusOr<PickedServer> ServerPicker::Ask(const ServerParams& server, Deadline deadline,
+                                               const Connection::OnBlocked& on_blocked) const {
+  const Connection::OnBlocked note = [this] { return shutdown_->NoteNoAnswer(); };
   PickedServer asked;
   asked.address = server;
   ASSIGN_OR_RETURN(asked.connection,
                    Connection::Connect(server, deadline.EarlierOf(Deadline::After(kConnectAttempt)),
-                                       stats_, [this] { return shutdown_->NoteNoAnswer(); }));
+                                       stats_, on_blocked ? on_blocked : note));
+  asked.connection->set_on_blocked(on_blocked);
   asked.connection->set_shutdown(shutdown_);
   ASSIGN_OR_RETURN(asked.facts, ReadFacts(*asked.connection, deadline));
   return asked;

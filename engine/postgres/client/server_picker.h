@@ -25,6 +25,9 @@ namespace engine::postgres::inline libhalo {
 inline constexpr Duration kConnectAttempt = std::chrono::seconds(5);
 
 struct PickedServer {
+  // Fails with kUnavailable.
+  absl::Status CheckIsNoStandby() const;
+
   std::unique_ptr<Connection> connection;
   ServerFacts facts;
   ServerParams address;
@@ -56,8 +59,15 @@ class ServerPicker {
   // Asks every server, and returns those that answer, in order and without the former primaries
   // (timelines.h). Standbys are included. Fails as Pick does if there are none, and with
   // kFailedPrecondition if two of them take writes.
-  absl::StatusOr<std::vector<PickedServer>> CurrentServers(const std::vector<ServerParams>& hosts,
-                                                           Deadline deadline);
+  absl::StatusOr<std::vector<PickedServer>> CurrentServers(
+      const std::vector<ServerParams>& hosts, Deadline deadline,
+      const Connection::OnBlocked& on_blocked = {});
+
+  // This is for tools and for other programs' databases. Of CurrentServers, it returns the one that
+  // takes writes, or else the first primary, or else the first standby. `on_blocked` is as in
+  // Connection::Connect, and stays with the connection.
+  absl::StatusOr<PickedServer> PickEvenStandby(const std::vector<ServerParams>& hosts,
+                                               const Connection::OnBlocked& on_blocked = {});
 
  private:
   struct Search;
@@ -70,7 +80,8 @@ class ServerPicker {
                                                        Deadline deadline, Search& search);
   std::optional<PickedServer> TryHost(const ServerParams& host, Deadline deadline, Search& search);
   std::optional<PickedServer> TryServer(PickedServer asked, Deadline deadline, Search& search);
-  absl::StatusOr<PickedServer> Ask(const ServerParams& server, Deadline deadline) const;
+  absl::StatusOr<PickedServer> Ask(const ServerParams& server, Deadline deadline,
+                                   const Connection::OnBlocked& on_blocked) const;
 
   const std::shared_ptr<Stats> stats_;
   const std::shared_ptr<Shutdown> shutdown_;
@@ -79,7 +90,7 @@ class ServerPicker {
   std::optional<ServerParams> last_writable_ ABSL_GUARDED_BY(mutex_);
 };
 
-// This is for tools that also use standbys. It returns the addresses of
+// This is for the doctor, which looks at each server. It returns the addresses of
 // ServerPicker::CurrentServers, or the URL's only host without asking it. Blocks.
 absl::StatusOr<std::vector<ServerParams>> FindCurrentServers(const Options& options);
 

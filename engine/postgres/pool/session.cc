@@ -95,6 +95,7 @@ absl::StatusOr<std::unique_ptr<Connection>> Connector::ConnectBare(
   connection->set_has_old_login(
       [url = url_, login = UrlSource::LoginOf(picked.address)] { return url->login() != login; });
   connection->set_must_be_synchronous(require_synchronous_);
+  connection->silence_limits().patience = request_timeout_;
   const ShownFacts shown = Show(facts);
   if (stats_->facts() != shown) {
     LogFacts(facts);

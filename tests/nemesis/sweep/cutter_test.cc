@@ -13,7 +13,7 @@ TEST(CutterTest, DeliversEachLateRequestOnce) {
   const std::string url = support::SharedCluster().Url("postgres");
   ASSERT_OK_AND_ASSIGN(const auto cutter, Cutter::Start(url));
   ASSERT_OK_AND_ASSIGN(const auto connection,
-                       postgres::ConnectToFirst(postgres::OptionsFor(cutter->Through(url))));
+                       postgres::ConnectForTool(postgres::OptionsFor(cutter->Through(url))));
   const postgres::Statement echo{"", "select $1::int4"};
   for (const int number : {1, 2}) {
     cutter->Record(Cut{{{"P " + echo.sql}, ""}, false, Way::kLate});

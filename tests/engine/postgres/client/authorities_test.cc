@@ -56,7 +56,7 @@ class AuthoritiesTest : public testing::Test {
   }
 
   absl::Status Connect(const std::string& keys) const {
-    return ConnectToFirst(OptionsFor("host=localhost hostaddr=127.0.0.1 user=postgres port=" +
+    return ConnectForTool(OptionsFor("host=localhost hostaddr=127.0.0.1 user=postgres port=" +
                                      std::to_string(pooler_->port()) + " " + keys))
         .status();
   }

@@ -11,7 +11,7 @@ TEST(VacuumWatchTest, TellsHowLongAnotherRoleHasBlockedVacuum) {
   ASSERT_OK_AND_ASSIGN(const auto cluster,
                        support::PostgresCluster::Start({.settings = {{"autovacuum", "off"}}}));
   ASSERT_OK(cluster->CreateRole("halo_app"));
-  const auto connection = ConnectToFirst(OptionsFor(cluster->Url("postgres", "halo_app"))).value();
+  const auto connection = ConnectForTool(OptionsFor(cluster->Url("postgres", "halo_app"))).value();
   VacuumWatch watch;
   std::chrono::minutes now{};
   const auto minutes_after_three_looks = [&] {
