@@ -64,8 +64,8 @@ std::string ShownName(std::string_view enumerator) {
 class TableWriter {
  public:
   TableWriter(const reflection::Schema& schema, const SensitiveWords& sensitive,
-              const FindPasswords& passwords, std::string& out)
-      : schema_(schema), sensitive_(sensitive), passwords_(passwords), out_(out) {}
+              const KindSecrets& secrets, std::string& out)
+      : schema_(schema), sensitive_(sensitive), secrets_(secrets), out_(out) {}
 
   void Write(const reflection::Object& object, const flatbuffers::Table& table) {
     std::vector<const reflection::Field*> fields(object.fields()->begin(), object.fields()->end());
@@ -106,15 +106,22 @@ class TableWriter {
   std::string ShownText(const reflection::Object& object, const reflection::Field& field,
                         const flatbuffers::Table& table) const {
     const std::string_view text = flatbuffers::GetFieldS(table, field)->string_view();
-    if (Is(object.name(), "schemas.Resource") && Is(field.name(), "spec") && passwords_) {
+    if (Is(object.name(), "schemas.Resource") && Is(field.name(), "spec") && secrets_.of_spec) {
       const auto* kind = flatbuffers::GetFieldS(table, *object.fields()->LookupByKey("kind"));
-      return MaskJson(text, sensitive_, passwords_(Text(kind), text));
+      return MaskJson(text, sensitive_, secrets_.of_spec(Text(kind), text));
     }
+    if (Is(object.name(), "schemas.Kind") && Is(field.name(), "definition") &&
+        secrets_.shown_definition) {
+      return secrets_.shown_definition(text);
+    }
+    TextMask of_forms(sensitive_);
+    TextMask& texts = secrets_.of_resource == nullptr ? of_forms : *secrets_.of_resource;
     if (Is(field.name(), "spec") || Is(field.name(), "data") || Is(field.name(), "metadata")) {
-      return MaskJson(text, sensitive_);
+      return MaskJson(text, texts);
     }
-    const bool is_free_text = Is(field.name(), "message") || Is(field.name(), "value");
-    return is_free_text ? TextMask(sensitive_).Text(text) : std::string(text);
+    const bool is_free_text = Is(field.name(), "message") || Is(field.name(), "value") ||
+                              (Is(field.name(), "reason") && secrets_.of_resource != nullptr);
+    return is_free_text ? texts.Text(text) : std::string(text);
   }
 
   void WriteField(const reflection::Object& object, const reflection::Field& field,
@@ -197,7 +204,7 @@ class TableWriter {
 
   const reflection::Schema& schema_;
   const SensitiveWords& sensitive_;
-  const FindPasswords& passwords_;
+  const KindSecrets& secrets_;
   std::string& out_;
 };
 
@@ -235,17 +242,17 @@ std::string TableNameOf(Tag tag) {
 
 std::string TableJson(const reflection::Schema& schema, std::string_view table_name,
                       const flatbuffers::Table& table, const SensitiveWords& sensitive,
-                      const FindPasswords& passwords) {
+                      const KindSecrets& secrets) {
   const reflection::Object* object = FindTable(schema, table_name);
   ENGINE_CHECK(object != nullptr);
   std::string out;
-  TableWriter(schema, sensitive, passwords, out).Write(*object, table);
+  TableWriter(schema, sensitive, secrets, out).Write(*object, table);
   return out;
 }
 
 absl::StatusOr<std::string> RecordJson(engine::StreamId stream, const engine::Payload& payload,
                                        const SensitiveWords& sensitive,
-                                       const FindPasswords& passwords) {
+                                       const KindSecrets& secrets) {
   if (stream == kAuditStream) {
     RETURN_IF_ERROR(engine::DecodeAuditEntry(payload.view()).status());
     return std::string(payload.view());
@@ -272,16 +279,15 @@ absl::StatusOr<std::string> RecordJson(engine::StreamId stream, const engine::Pa
   out += TableJson(*schema, table,
                    *flatbuffers::GetRoot<flatbuffers::Table>(
                        reinterpret_cast<const std::uint8_t*>(record.body().data())),
-                   sensitive, passwords);
+                   sensitive, secrets);
   out.push_back('}');
   return out;
 }
 
 absl::StatusOr<std::string> RowJson(const engine::Record& row, std::string_view stream_name,
-                                    const SensitiveWords& sensitive,
-                                    const FindPasswords& passwords) {
+                                    const SensitiveWords& sensitive, const KindSecrets& secrets) {
   ASSIGN_OR_RETURN(const std::string record,
-                   RecordJson(row.stream, row.payload, sensitive, passwords));
+                   RecordJson(row.stream, row.payload, sensitive, secrets));
   std::string line = "{\"stream\":";
   engine::AppendJsonString(stream_name, line);
   line += absl::StrFormat(",\"position\":%d,\"tx\":%d,\"at\":\"%s\"", Raw(row.position),

@@ -26,9 +26,17 @@ struct Schema;
 
 namespace schemas {
 
-// Returns a mask for the passwords that the schema of a kind declares in a spec.
-using FindPasswords =
-    std::function<engine::JsonValue(std::string_view kind, std::string_view spec)>;
+class TextMask;
+
+// It finds the secrets that only the schemas of kinds can tell. Each member may be empty.
+struct KindSecrets {
+  // Returns a mask for the passwords that the schema of a kind declares in a spec.
+  std::function<engine::JsonValue(std::string_view kind, std::string_view spec)> of_spec = {};
+  // Returns the definition of a kind as it is shown.
+  std::function<std::string(std::string_view definition)> shown_definition = {};
+  // It knows the secrets of the resource that a report or a status is about.
+  TextMask* of_resource = nullptr;
+};
 
 // One line of JSON about the payload of a record of `stream`:
 //   {"type":"kill","record":{"name":"search","state":"killed","by":"ops"}}
@@ -38,7 +46,7 @@ using FindPasswords =
 // Fails with kDataLoss when the payload is no valid record.
 absl::StatusOr<std::string> RecordJson(engine::StreamId stream, const engine::Payload& payload,
                                        const SensitiveWords& sensitive = {},
-                                       const FindPasswords& passwords = {});
+                                       const KindSecrets& secrets = {});
 
 // A row with its record, as one line without its end:
 //   {"stream":"resources","position":7,"tx":5,"at":"...","key":"...","previous":3,"flags":0,
@@ -46,14 +54,14 @@ absl::StatusOr<std::string> RecordJson(engine::StreamId stream, const engine::Pa
 // `key` and `previous` of keyed rows only. Fails as RecordJson does.
 absl::StatusOr<std::string> RowJson(const engine::Record& row, std::string_view stream_name,
                                     const SensitiveWords& sensitive = {},
-                                    const FindPasswords& passwords = {});
+                                    const KindSecrets& secrets = {});
 
 // A table as a JSON object, its fields in the order of their numbers. Texts, tables and lists
 // that are absent are left out; bytes are shown in hexadecimal, values of enumerations by name
 // (`kKilled` as "killed"). REQUIRES: `schema` has `table_name`, and `table` is a verified one.
 std::string TableJson(const reflection::Schema& schema, std::string_view table_name,
                       const flatbuffers::Table& table, const SensitiveWords& sensitive = {},
-                      const FindPasswords& passwords = {});
+                      const KindSecrets& secrets = {});
 
 // The schema that has this table, as embedded in the binary; null when none has.
 const reflection::Schema* FindSchema(std::string_view table_name);

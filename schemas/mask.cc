@@ -31,10 +31,10 @@ void ForEachPart(Value& value, const auto& visit) {
 
 class SecretFinder {
  public:
-  explicit SecretFinder(const SensitiveWords& words) : words_(words), texts_(words) {}
+  explicit SecretFinder(TextMask& texts) : words_(texts.words()), texts_(texts) {}
 
   engine::JsonValue MaskOf(const engine::JsonValue& value, const engine::JsonValue& passwords) {
-    if (passwords.is_string()) {
+    if (passwords.is_string() || IsKnownSecret(value)) {
       return kHidden;
     }
     if (value.is_string()) {
@@ -62,6 +62,10 @@ class SecretFinder {
         secrets.emplace_back(engine::ViewOf(value));
       }
       std::ranges::move(texts_.SecretsIn(engine::ViewOf(value)), std::back_inserter(secrets));
+    } else if (value.is_number() && mask.is_string()) {
+      if (std::string digits = engine::CanonicalJson(value); digits.size() >= kShortestKnownValue) {
+        secrets.push_back(std::move(digits));
+      }
     } else if (!mask.is_null()) {
       ForEachPart(value, [&](std::string_view key, const engine::JsonValue& part) {
         AddSecrets(part, MaskAt(mask, key), secrets);
@@ -70,6 +74,21 @@ class SecretFinder {
   }
 
  private:
+  // A mask cannot replace a key, so it hides the object that has a secret for one.
+  bool IsKnownSecret(const engine::JsonValue& value) const {
+    const auto is_long_value = [this](std::string_view text) {
+      return text.size() >= kShortestKnownValue && texts_.IsValue(text);
+    };
+    if (value.is_object()) {
+      return std::ranges::any_of(value.get_object(),
+                                 [&](const auto& member) { return is_long_value(member.key()); });
+    }
+    if (value.is_number()) {
+      return is_long_value(engine::CanonicalJson(value));
+    }
+    return value.is_string() && texts_.IsValue(engine::ViewOf(value));
+  }
+
   // In a list of arguments, the next item is the value of such a flag.
   bool IsSecretFlag(const engine::JsonValue& item) const {
     const std::string_view text = item.is_string() ? engine::ViewOf(item) : "";
@@ -78,7 +97,7 @@ class SecretFinder {
   }
 
   const SensitiveWords& words_;
-  TextMask texts_;
+  TextMask& texts_;
 };
 
 }  // namespace
@@ -124,7 +143,13 @@ bool IsSecretMember(const engine::JsonObject& object, std::string_view key,
 
 engine::JsonValue MaskOf(const engine::JsonValue& value, const SensitiveWords& words,
                          const engine::JsonValue& passwords) {
-  return words.empty() ? engine::JsonValue() : SecretFinder(words).MaskOf(value, passwords);
+  TextMask texts(words);
+  return MaskOf(value, texts, passwords);
+}
+
+engine::JsonValue MaskOf(const engine::JsonValue& value, TextMask& texts,
+                         const engine::JsonValue& passwords) {
+  return texts.words().empty() ? engine::JsonValue() : SecretFinder(texts).MaskOf(value, passwords);
 }
 
 const engine::JsonValue& MaskAt(const engine::JsonValue& mask, std::string_view key) {
@@ -152,13 +177,19 @@ engine::JsonValue Masked(engine::JsonValue value, const engine::JsonValue& mask)
 std::vector<std::string> SecretsIn(const engine::JsonValue& value, const SensitiveWords& words,
                                    const engine::JsonValue& passwords) {
   std::vector<std::string> secrets;
-  SecretFinder(words).AddSecrets(value, MaskOf(value, words, passwords), secrets);
+  TextMask texts(words);
+  SecretFinder(texts).AddSecrets(value, MaskOf(value, texts, passwords), secrets);
   return secrets;
 }
 
 std::string MaskJson(std::string_view json, const SensitiveWords& words,
                      const engine::JsonValue& passwords) {
-  if (words.empty() || json.empty()) {
+  TextMask texts(words);
+  return MaskJson(json, texts, passwords);
+}
+
+std::string MaskJson(std::string_view json, TextMask& texts, const engine::JsonValue& passwords) {
+  if (texts.words().empty() || json.empty()) {
     return std::string(json);
   }
   engine::JsonParse parsed =
@@ -166,7 +197,7 @@ std::string MaskJson(std::string_view json, const SensitiveWords& words,
   if (!parsed.value) {
     return engine::CanonicalJson(kHidden);
   }
-  const engine::JsonValue mask = MaskOf(*parsed.value, words, passwords);
+  const engine::JsonValue mask = MaskOf(*parsed.value, texts, passwords);
   return mask.is_null() ? std::string(json)
                         : engine::CanonicalJson(Masked(*std::move(parsed.value), mask));
 }

@@ -13,7 +13,9 @@ namespace schemas {
 namespace {
 
 constexpr std::size_t kNowhere = std::string_view::npos;
-constexpr std::size_t kShortestKnownValue = 4;
+// Each value is searched for in each line, and a resource's writers choose the numbers of both.
+constexpr std::size_t kMostSearchedBytes = std::size_t{1} << 31;
+constexpr std::size_t kBytesPerSearch = 16;
 constexpr char kBlanks[] = " \t\r";
 constexpr char kNameCharacters[] =
     "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-[]";
@@ -101,6 +103,10 @@ void ForEachLine(std::string_view text, const auto& visit) {
 TextMask::TextMask(SensitiveWords words, const std::vector<std::string>& values)
     : words_(std::move(words)) {
   for (const std::string& value : values) {
+    if (value.empty() || value == "true" || value == "false") {
+      continue;
+    }
+    whole_values_.insert(value);
     ForEachLine(value, [this](std::string_view line, std::size_t /*offset*/) {
       const std::string part(engine::Trim(line, kBlanks));
       if (part.size() >= kShortestKnownValue && part != "true" && part != "false") {
@@ -109,6 +115,12 @@ TextMask::TextMask(SensitiveWords words, const std::vector<std::string>& values)
       }
     });
   }
+}
+
+TextMask TextMask::HidingAll(SensitiveWords words) {
+  TextMask mask(std::move(words));
+  mask.searched_bytes_ = kMostSearchedBytes;
+  return mask;
 }
 
 std::string TextMask::Line(std::string_view line) {
@@ -144,7 +156,9 @@ TextMask::Spans TextMask::FindInLine(std::string_view line) {
   if (words_.empty() || indent == kNowhere) {
     return {};
   }
-  if (open_.block_indent && indent > *open_.block_indent) {
+  searched_bytes_ += values_.size() * (line.size() + kBytesPerSearch);
+  if (searched_bytes_ >= kMostSearchedBytes ||
+      (open_.block_indent && indent > *open_.block_indent)) {
     return {{indent, line.size()}};
   }
   open_.block_indent.reset();

@@ -2,7 +2,8 @@
 // them by their usual forms (docs/reference/secrets.md), and by the values that it is given.
 //
 // It works on bytes, because a script's output need not be UTF-8. Thread-compatible; never blocks.
-// The time is linear in the size of the text.
+// The time is linear in the size of the text. The search for the given values has a limit, after
+// which everything is hidden.
 
 #pragma once
 
@@ -17,11 +18,20 @@
 
 namespace schemas {
 
+inline constexpr std::size_t kShortestKnownValue = 4;
+
 class TextMask {
  public:
   // Each line of each of the `values` is hidden wherever it appears, unless it is so short or
   // common that this would garble the text.
   explicit TextMask(SensitiveWords words, const std::vector<std::string>& values = {});
+  // Stands in where the values are needed and could not be found out.
+  static TextMask HidingAll(SensitiveWords words);
+
+  const SensitiveWords& words() const { return words_; }
+  bool has_values() const { return !whole_values_.empty(); }
+  // Whether the text is one of the values, however short that is.
+  bool IsValue(std::string_view text) const { return whole_values_.contains(text); }
 
   // Masks the next line of a stream, which has no line feed. A secret may go on in later lines.
   std::string Line(std::string_view line);
@@ -54,7 +64,16 @@ class TextMask {
 
   SensitiveWords words_;
   std::set<std::string> values_;
+  std::set<std::string, std::less<>> whole_values_;
+  std::size_t searched_bytes_ = 0;
   Open open_;
 };
+
+// These work like their namesakes in mask.h, and also hide the values that `texts` was given: in
+// texts, as numbers, and as the keys of an object.
+engine::JsonValue MaskOf(const engine::JsonValue& value, TextMask& texts,
+                         const engine::JsonValue& passwords = nullptr);
+std::string MaskJson(std::string_view json, TextMask& texts,
+                     const engine::JsonValue& passwords = nullptr);
 
 }  // namespace schemas

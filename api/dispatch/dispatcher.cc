@@ -144,8 +144,7 @@ void Dispatcher::HandOver(const JobPtr& job) {
     }
   }
   if (context_.kinds != nullptr && WantsMasks(route.access, request)) {
-    job->responder =
-        WithMasks(job->call, context_.workers, *context_.kinds, post_, std::move(job->responder));
+    AddMasksToAnswer(job, context_.workers, *context_.kinds, post_);
   }
   if (const auto* immediate = std::get_if<Immediate>(&route.action)) {
     if (GUARD("cursor.gated", job->confirmed == nullptr)) {

@@ -1,6 +1,6 @@
 // Tells the console what to hide. If a read or a dry run has the header `X-Halo-Mask: true`, each
-// resource and report in its answer gets its mask (schemas/mask.h) as the member `secrets`, and the
-// messages of conditions are masked. Thread-safe; never blocks.
+// resource, report and kind in its answer gets its mask (schemas/mask.h) as the member `secrets`,
+// and the reasons and messages of conditions are masked. Thread-safe; never blocks.
 
 #pragma once
 
@@ -10,6 +10,8 @@
 
 namespace api {
 
+struct RouteJob;
+
 inline constexpr char kMaskHeader[] = "X-Halo-Mask";
 
 // Returns the words of the server's settings. Turning off the log's masking does not empty them.
@@ -17,9 +19,9 @@ schemas::SensitiveWords MaskedWords();
 
 bool WantsMasks(Access access, const Request& request);
 
-// Returns a responder that adds the masks on one of the `workers`, because an answer can be large.
+// Makes the job's responder add the masks on one of the `workers`, because an answer can be large.
 // It takes only answers that are not compressed. `workers` and `kinds` must outlive it.
-Responder WithMasks(const Call& call, Workers& workers, const KindCatalog& kinds,
-                    Dispatcher::Post post, Responder responder);
+void AddMasksToAnswer(const std::shared_ptr<RouteJob>& job, Workers& workers,
+                      const KindCatalog& kinds, Dispatcher::Post post);
 
 }  // namespace api

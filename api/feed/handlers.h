@@ -4,6 +4,7 @@
 
 #include "api/access/admission.h"
 #include "api/dispatch/kind_catalog.h"
+#include "api/dispatch/report_masks.h"
 #include "api/dispatch/route.h"
 #include "api/feed/feed.h"
 #include "api/feed/watch_filter.h"
@@ -19,10 +20,18 @@ ReadAnswer StartWatch(Feed& feed, FilterThread& filters, const Admission& admiss
 // In these three, `kinds` says which fields of specs are passwords. It may be null.
 ReadAnswer ListRecords(engine::Journal& journal, const KindCatalog* kinds, const Call& call,
                        const LatestView& view);
-// Returns the row as JSON. Fails with kDataLoss if it is damaged.
-absl::StatusOr<std::string> ShownRecord(const engine::Record& row, const std::string& stream,
-                                        const schemas::SensitiveWords& sensitive,
-                                        const KindCatalog* kinds);
+// Shows the rows of one answer. One thread; blocks as ReportMasks::Of does.
+class RecordMasker {
+ public:
+  RecordMasker(const schemas::SensitiveWords& sensitive, const KindCatalog* kinds);
+
+  // Returns the row as JSON. Fails with kDataLoss if it is damaged.
+  absl::StatusOr<std::string> Shown(const engine::Record& row, const std::string& stream);
+
+ private:
+  const schemas::SensitiveWords sensitive_;
+  std::optional<ReportMasks> reports_;
+};
 // transaction.cc
 ReadAnswer ShowTransaction(engine::Journal& journal, const KindCatalog* kinds, const Call& call,
                            const LatestView& view);

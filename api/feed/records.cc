@@ -12,6 +12,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/json.h"
+#include "api/common/stored_json.h"
 #include "api/dispatch/masked_answers.h"
 #include "api/dispatch/parameters.h"
 #include "api/feed/handlers.h"
@@ -19,6 +20,7 @@
 #include "api/spec_schema/passwords.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "projections/statuses/keys.h"
 #include "schemas/json.h"
 
 namespace api {
@@ -99,13 +101,13 @@ absl::StatusOr<Page> ReadPage(engine::Journal& journal, const Query& query,
   ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,
                    journal.ReadStream(query.stream.id, engine::Position{from},
                                       static_cast<int>(query.limit), deadline));
+  RecordMasker masker(query.sensitive, query.kinds);
   std::size_t bytes = 0;
   for (const engine::Record& row : rows) {
     if (bytes > kPageBytes) {
       break;
     }
-    ASSIGN_OR_RETURN(std::string record,
-                     ShownRecord(row, query.stream.name, query.sensitive, query.kinds));
+    ASSIGN_OR_RETURN(std::string record, masker.Shown(row, query.stream.name));
     bytes += record.size();
     page.records.push_back(std::move(record));
     page.next = engine::Raw(row.position) + 1;
@@ -148,20 +150,37 @@ Response AnswerRecords(const Request& request, const Query& query, engine::Journ
 
 }  // namespace
 
-absl::StatusOr<std::string> ShownRecord(const engine::Record& row, const std::string& stream,
-                                        const schemas::SensitiveWords& sensitive,
-                                        const KindCatalog* kinds) {
+RecordMasker::RecordMasker(const schemas::SensitiveWords& sensitive, const KindCatalog* kinds)
+    : sensitive_(sensitive) {
+  if (kinds != nullptr && !sensitive.empty()) {
+    Store& store = kinds->store();
+    reports_.emplace(store.journal(), store.main().Last(), kinds->Newest(), sensitive);
+  }
+}
+
+absl::StatusOr<std::string> RecordMasker::Shown(const engine::Record& row,
+                                                const std::string& stream) {
   if (!GUARD("records.row", row.checksum == engine::RowChecksum(row))) {
     return absl::DataLossError(
         absl::StrFormat("stream %s position %d is damaged", stream, engine::Raw(row.position)));
   }
-  const auto passwords = [&](std::string_view kind, std::string_view spec) {
-    const auto schema =
-        kinds == nullptr || sensitive.empty() ? nullptr : kinds->Newest()->schemas.Find(kind);
-    return schema == nullptr ? JsonValue()
-                             : PasswordsIn(schema.get(), ParseJson(spec).value.value_or(nullptr));
+  if (!reports_) {
+    return schemas::RowJson(row, stream, sensitive_);
+  }
+  schemas::KindSecrets secrets;
+  secrets.of_spec = [this](std::string_view kind, std::string_view spec) {
+    const auto schema = reports_->kinds().schemas.Find(kind);
+    return schema == nullptr ? JsonValue() : PasswordsIn(schema.get(), ParseStoredJson(spec));
   };
-  return schemas::RowJson(row, stream, sensitive, passwords);
+  secrets.shown_definition = [this](std::string_view text) {
+    const JsonValue definition = ParseStoredJson(text);
+    return CanonicalJson(schemas::Masked(definition, MaskOfKind(definition, sensitive_)));
+  };
+  if (const projections::StatusKey key(row.key);
+      row.stream == schemas::kStatusesStream && !key.is_renewal) {
+    secrets.of_resource = &reports_->Of(key.resource_id);
+  }
+  return schemas::RowJson(row, stream, sensitive_, secrets);
 }
 
 ReadAnswer ListRecords(engine::Journal& journal, const KindCatalog* kinds, const Call& call,

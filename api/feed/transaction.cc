@@ -27,7 +27,7 @@ class TransactionReader {
  public:
   TransactionReader(engine::Journal& journal, const KindCatalog* kinds, engine::Tx tx,
                     engine::Deadline deadline)
-      : journal_(journal), kinds_(kinds), tx_(tx), deadline_(deadline) {}
+      : journal_(journal), masker_(MaskedWords(), kinds), tx_(tx), deadline_(deadline) {}
 
   // Fails with kNotFound if the journal ends before the transaction, and as the journal does.
   absl::Status Write(JsonWriter& json) {
@@ -101,7 +101,7 @@ class TransactionReader {
     };
     for (; is_its_own() && row - rows.begin() < kShownRowsOfStream && bytes < kShownBytesOfStream;
          ++row) {
-      ASSIGN_OR_RETURN(const std::string record, ShownRecord(*row, spec.name, sensitive_, kinds_));
+      ASSIGN_OR_RETURN(const std::string record, masker_.Shown(*row, spec.name));
       bytes += record.size();
       json.Raw(record);
     }
@@ -114,10 +114,9 @@ class TransactionReader {
   }
 
   engine::Journal& journal_;
-  const KindCatalog* const kinds_;
+  RecordMasker masker_;
   const engine::Tx tx_;
   const engine::Deadline deadline_;
-  const schemas::SensitiveWords sensitive_ = MaskedWords();
   std::vector<std::string> compacted_;
 };
 

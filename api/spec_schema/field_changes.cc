@@ -5,6 +5,7 @@
 #include "api/common/quoting.h"
 #include "api/common/shortened.h"
 #include "api/spec_schema/defaults.h"
+#include "api/spec_schema/passwords.h"
 #include "api/spec_schema/rule.h"
 #include "api/spec_schema/rule_check.h"
 #include "api/spec_schema/values.h"
@@ -24,10 +25,6 @@ bool HasDefault(const Shape* shape) {
 
 bool HasProperty(const Shape* shape, std::string_view name) {
   return shape != nullptr && shape->properties.contains(name);
-}
-
-std::string ShownDefault(const Shape* shape) {
-  return HasDefault(shape) ? ShortenedToBytes(CanonicalJson(shape->default_value), 100) : "";
 }
 
 }  // namespace
@@ -64,8 +61,9 @@ bool DropsRules(const SpecSchema& before, const SpecSchema& after) {
   return false;
 }
 
-FieldChanges::FieldChanges(const SpecSchema* before, const SpecSchema* after)
-    : before_(before), after_(after) {}
+FieldChanges::FieldChanges(const SpecSchema* before, const SpecSchema* after,
+                           schemas::SensitiveWords words)
+    : before_(before), after_(after), words_(std::move(words)) {}
 
 FieldChanges::Shapes FieldChanges::Shapes::Member(std::string_view name) const {
   return {before == nullptr ? nullptr : before->Member(name),
@@ -160,6 +158,27 @@ bool FieldChanges::IsRequired(const Shape& object, std::string_view name) {
   });
 }
 
+// A field that is a secret in one of the schemas is hidden in both.
+std::string FieldChanges::ShownDefault(const Shape* shape, Shapes shapes) const {
+  if (!HasDefault(shape)) {
+    return "";
+  }
+  const auto is_secret = [this](std::string_view name) {
+    return schemas::IsSensitive(name, words_);
+  };
+  JsonValue shown =
+      std::ranges::any_of(path_, is_secret) ? JsonValue(schemas::kHidden) : shape->default_value;
+  for (const auto& [schema, field] :
+       {std::pair(before_, shapes.before), std::pair(after_, shapes.after)}) {
+    if (field != nullptr) {
+      const JsonValue mask =
+          schemas::MaskOf(shown, words_, PasswordsAt(*schema, field->nodes, shown));
+      shown = schemas::Masked(std::move(shown), mask);
+    }
+  }
+  return ShortenedToBytes(CanonicalJson(shown), 100);
+}
+
 void FieldChanges::Count(Type type, Shapes shapes, bool is_required) {
   const std::string path = JoinTexts(path_, ".");
   steps_.Spend(path.size() / 4);
@@ -170,7 +189,8 @@ void FieldChanges::Count(Type type, Shapes shapes, bool is_required) {
       has_more_ = true;
       return;
     }
-    const Change first{ShownDefault(shapes.before), ShownDefault(shapes.after), is_required};
+    const Change first{ShownDefault(shapes.before, shapes), ShownDefault(shapes.after, shapes),
+                       is_required};
     found = changes_.emplace(key, first).first;
   }
   Change& change = found->second;

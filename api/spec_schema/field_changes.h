@@ -7,6 +7,7 @@
 
 #include "api/spec_schema/budget.h"
 #include "api/spec_schema/spec_schema.h"
+#include "schemas/mask.h"
 
 namespace api {
 
@@ -33,8 +34,9 @@ class FieldChanges {
   // In a path, `*` stands for the items of a list and the members of a map.
   using Changes = std::map<std::pair<std::string, Type>, Change>;
 
-  // Either may be null. They must outlive it.
-  FieldChanges(const SpecSchema* before, const SpecSchema* after);
+  // Either schema may be null. They must outlive it. With `words`, secret defaults are masked.
+  FieldChanges(const SpecSchema* before, const SpecSchema* after,
+               schemas::SensitiveWords words = {});
 
   void Add(const JsonValue& spec);
 
@@ -58,10 +60,13 @@ class FieldChanges {
   bool ChangesDefault(Shapes shapes);
   bool IsOldDefault(const Shape& shape, const JsonValue& value);
   bool IsRequired(const Shape& object, std::string_view name);
+  // `shape` is one of `shapes`.
+  std::string ShownDefault(const Shape* shape, Shapes shapes) const;
   void Count(Type type, Shapes shapes, bool is_required = false);
 
   const SpecSchema* const before_;
   const SpecSchema* const after_;
+  const schemas::SensitiveWords words_;
   Changes changes_;
   std::map<const Shape*, JsonValue> filled_defaults_;
   std::size_t specs_ = 0;

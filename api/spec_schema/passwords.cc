@@ -1,13 +1,15 @@
 #include "api/spec_schema/passwords.h"
 
 #include <algorithm>
+#include <array>
 #include <deque>
+#include <map>
 #include <set>
 
 #include "api/common/json_path.h"
 #include "api/common/shortened.h"
+#include "api/spec_schema/compiler.h"
 #include "api/spec_schema/rule_check.h"
-#include "schemas/mask.h"
 
 namespace api {
 namespace {
@@ -144,19 +146,135 @@ void AddInnerFields(const ComparedField& field, const Add& add) {
   }
 }
 
+// Each has a value of its field, or a list of them.
+constexpr std::array kValueKeywords = {"default", "example", "const"};
+constexpr std::array kValueListKeywords = {"examples", "enum"};
+
+// Finds the secrets among the values that a schema gives for its fields.
+class SchemaValueMasker {
+ public:
+  SchemaValueMasker(const JsonValue& schema, bool with_rules, const schemas::SensitiveWords& words)
+      : words_(words) {
+    const SchemaOptions options{.dialect = ValueAt(schema, "$schema").is_null()
+                                               ? SchemaDialect::kOpenApi30
+                                               : SchemaDialect::k202012,
+                                .formats = true,
+                                .rules = with_rules};
+    SchemaIndex index(schema);
+    const SchemaPlace root{&schema, "", "#"};
+    if (index.Add(root, options.dialect).ok()) {
+      const auto program = CompileSchema(index, root, options, &places_);
+      hides_all_ = !program.ok() || !VisitFields(*program);
+    }
+  }
+
+  // `part` is the schema, or anything in it.
+  JsonValue MaskOf(const JsonValue& part) const {
+    if (const auto found = masks_.find(&part); found != masks_.end()) {
+      return found->second;
+    }
+    // A definition that nothing refers to is part of no field.
+    const bool hides = hides_all_ || ValueAt(part, "format") == "password";
+    JsonObject mask;
+    const auto add = [&mask](std::string_view key, JsonValue inner) {
+      if (!inner.is_null()) {
+        mask[key] = std::move(inner);
+      }
+    };
+    for (const auto& member : MapAt(part, "")) {
+      const std::string_view key = member.key();
+      const bool has_values =
+          std::ranges::count(kValueKeywords, key) + std::ranges::count(kValueListKeywords, key) > 0;
+      add(key, hides && has_values ? JsonValue(schemas::kHidden) : MaskOf(member.value()));
+    }
+    const JsonArray& items = ListAt(part, "");
+    for (std::size_t i = 0; i < items.size(); ++i) {
+      add(std::to_string(i), MaskOf(items[i]));
+    }
+    return mask.empty() ? JsonValue() : JsonValue(std::move(mask));
+  }
+
+ private:
+  // Returns false if the schema is too large to look through.
+  bool VisitFields(const SchemaProgram& program) {
+    ApplyingSchemas root(program);
+    root.Add(program.root);
+    std::set<std::pair<std::set<const SchemaNode*>, bool>> seen;
+    WorkBudget steps(16 * kMaxSchemaNodes);
+    for (std::deque pending = {std::pair(root, false)}; !pending.empty() && !steps.is_exceeded();
+         pending.pop_front()) {
+      const ApplyingSchemas& field = pending.front().first;
+      const bool is_secret = pending.front().second || field.Hides();
+      for (const SchemaNode* node : field.nodes()) {
+        const auto id = static_cast<std::size_t>(node - program.nodes.data());
+        NoteValues(*places_[id].schema, field, is_secret, steps);
+      }
+      AddInnerFields({"", field, ApplyingSchemas(program)},
+                     [&](const std::string& name, ApplyingSchemas inner, const auto& /*none*/) {
+                       const bool hides = is_secret || schemas::IsSensitive(name, words_);
+                       if (steps.Spend(field.nodes().size() + inner.nodes().size()) &&
+                           seen.emplace(inner.nodes(), hides).second) {
+                         pending.emplace_back(std::move(inner), hides);
+                       }
+                     });
+    }
+    return !steps.is_exceeded();
+  }
+
+  void NoteValues(const JsonValue& schema, const ApplyingSchemas& field, bool is_secret,
+                  WorkBudget& steps) {
+    const auto note = [&](const JsonValue& value) {
+      if (value.is_null() || !steps.Spend(CanonicalJson(value).size() / 16 + 1)) {
+        return;
+      }
+      const JsonValue mask = is_secret ? JsonValue(schemas::kHidden)
+                                       : schemas::MaskOf(value, words_, field.MaskOf(value));
+      // Fields that share a schema may hide different parts of its value.
+      if (!mask.is_null() && masks_.try_emplace(&value, mask).first->second != mask) {
+        masks_[&value] = schemas::kHidden;
+      }
+    };
+    for (const char* keyword : kValueKeywords) {
+      note(ValueAt(schema, keyword));
+    }
+    for (const char* keyword : kValueListKeywords) {
+      std::ranges::for_each(ListAt(schema, keyword), note);
+    }
+  }
+
+  const schemas::SensitiveWords& words_;
+  std::vector<SchemaPlace> places_;  // There is one for each node.
+  std::map<const JsonValue*, JsonValue> masks_;
+  bool hides_all_ = true;
+};
+
+}  // namespace
+
 bool HasPasswords(const SpecSchema* schema) {
   return schema != nullptr && std::ranges::any_of(schema->program().nodes, HasPasswordFormat);
 }
 
-}  // namespace
-
 JsonValue PasswordsIn(const SpecSchema* schema, const JsonValue& spec) {
-  if (!HasPasswords(schema)) {
-    return nullptr;
+  return HasPasswords(schema) ? PasswordsAt(*schema, {schema->program().root}, spec) : nullptr;
+}
+
+JsonValue PasswordsAt(const SpecSchema& schema, const std::vector<NodeId>& nodes,
+                      const JsonValue& value) {
+  ApplyingSchemas applying(schema.program());
+  for (const NodeId id : nodes) {
+    applying.Add(id);
   }
-  ApplyingSchemas root(schema->program());
-  root.Add(schema->program().root);
-  return root.MaskOf(spec);
+  return applying.MaskOf(value);
+}
+
+JsonValue MaskOfKind(const JsonValue& definition, const schemas::SensitiveWords& words) {
+  JsonObject mask;
+  if (const JsonValue& schema = ValueAt(definition, "schema");
+      schema.is_object() && !words.empty()) {
+    mask["schema"] =
+        SchemaValueMasker(schema, FlagAt(definition, "schema_rules"), words).MaskOf(schema);
+  }
+  return mask;
 }
 
 std::string DroppedPassword(const SpecSchema* before, const SpecSchema* after) {

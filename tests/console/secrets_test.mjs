@@ -19,6 +19,7 @@ const state = (version) => ({
   spec: {
     size: version,
     pin: `hush-pin-${version}`,
+    word: 'hush-message-word',
     url: `pg://ann:hush-url-${version}@db.example.com/orders`,
     env: [{ name: 'API_TOKEN', value: `hush-env-${version}` }],
     image: `oci://registry:5000/shop/web@sha256:0${version}`,
@@ -34,7 +35,14 @@ async function serveDatabase() {
     kind,
     plural: 'databases',
     required_adapters: ['postgres'],
-    schema: { type: 'object', properties: { pin: { type: 'string', format: 'password' } } },
+    schema: {
+      type: 'object',
+      properties: {
+        pin: { type: 'string', format: 'password', default: 'hush-default' },
+        size: { default: 9 },
+        word: { format: 'password' },
+      },
+    },
   });
   const { id, href } = await server.call('/api/hyperfleet/v1/databases', {
     kind,
@@ -49,12 +57,14 @@ async function serveDatabase() {
     conditions: ['Available', 'Applied', 'Health'].map((type) => ({
       type,
       status: 'False',
-      message: 'cannot reach pg://ann:hush-message@db.example.com',
+      reason: 'hush-message-word',
+      message: 'cannot reach pg://ann:hush-message@db.example.com with hush-message-word',
     })),
     data: {
       dsn: 'pg://ann:hush-dsn@db.example.com',
       outputs: [{ name: 'password', value: 'hush-pair' }],
       passwd: 'hush-passwd',
+      commands: ['mysql -phush-pin-2', 'mysql -phush-pin-1'],
       credentials: { user: 'hush-user' },
     },
   });
@@ -78,6 +88,21 @@ async function assertPreviewsHideSecrets(tab) {
   }
 }
 
+/** It starts on the page of the kind. */
+async function assertFormsSaveNoMask(tab, server) {
+  await tab.press('Edit…');
+  const editor = tab.page.locator('dialog textarea');
+  await editor.fill((await editor.inputValue()).replace('"default": 9', '"default": 8'));
+  await tab.press('Preview');
+  await tab.answer({ Reason: 'Disks are dear.' }, 'Save');
+  await tab.sees('default: 8');
+  assert.equal((await server.call('kinds/Database')).schema.properties.pin.default, 'hush-default');
+
+  await (await tab.go('resources?kind=Database')).press('Create database…');
+  const spec = await tab.page.locator('dialog [name=spec]').inputValue();
+  assert.deepEqual(JSON.parse(spec), { size: 8 });
+}
+
 export async function EveryViewOfAResourceHidesItsSecrets() {
   const { server, id } = await serveDatabase();
   const tab = await visit(server, 'admin', `resources/${id}`);
@@ -86,6 +111,7 @@ export async function EveryViewOfAResourceHidesItsSecrets() {
   await tab.sees('web@sha256:01" → "oci://registry:5000/shop/web@sha256:02"', '.tl');
   await tab.sees('cannot reach pg://ann:***@db.example.com', 'td');
   assert.deepEqual(await secretsIn(tab), []);
+  await tab.sees('"mysql -p***"');
   await tab.assertLooksRight('secrets-admin');
   await assertPreviewsHideSecrets(tab);
 
@@ -96,10 +122,12 @@ export async function EveryViewOfAResourceHidesItsSecrets() {
     [`resources?kind=Database&show=${id}`, '(a secret differs)'],
     ['', 'cannot reach pg://ann:***@'],
     ['streams/resources?from=1&show=resources:1', 'db.example.com'],
+    ['kinds/Database', 'default: "***"'],
   ]) {
     await (await tab.go(address)).sees(text, 'body');
     assert.deepEqual(await secretsIn(tab), [], address);
   }
+  await assertFormsSaveNoMask(tab, server);
 }
 
 export async function AClickRevealsOneValueUntilItChanges() {

@@ -7,6 +7,7 @@
 #include "api/common/json_fields.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
+#include "api/dispatch/masked_answers.h"
 #include "api/spec_schema/field_changes.h"
 #include "api/spec_schema/passwords.h"
 #include "engine/base/status_macros.h"
@@ -72,7 +73,7 @@ class KindForecast {
         changes_conditions_(ConditionsFingerprint(before.descriptor) !=
                             ConditionsFingerprint(after.descriptor)),
         settling_(registry, image, statuses),
-        fields_(before.schema.get(), after.schema.get()) {}
+        fields_(before.schema.get(), after.schema.get(), MaskedWords()) {}
 
   void Add(const projections::ResourceEntry& resource) {
     ++all_;

@@ -10,6 +10,7 @@
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/spec_schema/passwords.h"
+#include "api/spec_schema/spec_secrets.h"
 #include "schemas/text_mask.h"
 
 namespace api::cli::adapter {
@@ -35,16 +36,11 @@ std::vector<std::string> RunSecrets::Of(const std::string& input, const ReadJson
   static const std::vector<std::string> of_environment = SecretsOfEnvironment();
   const JsonValue value =
       ParseJson(input, JsonNumbers::kNearest, /*allow_nul=*/true).value.value_or(nullptr);
-  std::vector<std::string> secrets =
+  const std::vector<std::string> of_input =
       schemas::SecretsIn(value, MaskFlags().words(), PasswordsWithin(value, read));
-  secrets.insert(secrets.end(), of_environment.begin(), of_environment.end());
-  // A script may put a secret into a URL, and a shell's trace quotes it.
-  for (std::string secret : std::vector(secrets)) {
-    secrets.push_back(PercentEncode(secret, "-_.~"));
-    RE2::GlobalReplace(&secret, "'", R"('\\'')");
-    secrets.push_back(std::move(secret));
-  }
-  return secrets;
+  SecretValues secrets(of_input.begin(), of_input.end());
+  secrets.insert(of_environment.begin(), of_environment.end());
+  return WithEncodings(secrets);
 }
 
 JsonValue RunSecrets::PasswordsWithin(const JsonValue& value, const ReadJson& read) {
@@ -82,12 +78,11 @@ std::string PlainText(std::string written) {
 
 std::string MaskedOutput(const std::string& written, const std::vector<std::string>& secrets) {
   const std::string plain = PlainText(written);
-  const schemas::SensitiveWords words = MaskFlags().words();
+  schemas::TextMask mask(MaskFlags().words(), secrets);
   const JsonParse json = ParseJson(plain, JsonNumbers::kExact);
-  return schemas::TextMask(words, secrets)
-      .Text(json.value
-                ? CanonicalJson(schemas::Masked(*json.value, schemas::MaskOf(*json.value, words)))
-                : plain);
+  return mask.Text(
+      json.value ? CanonicalJson(schemas::Masked(*json.value, schemas::MaskOf(*json.value, mask)))
+                 : plain);
 }
 
 }  // namespace api::cli::adapter

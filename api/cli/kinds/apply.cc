@@ -13,6 +13,7 @@
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/spec_schema/kind_definition.h"
+#include "api/spec_schema/passwords.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -244,11 +245,14 @@ class KindApplier {
   }
 
   // It adds none if only a newer server understands the definition.
-  static void AddDifferences(WantedKind& kind, JsonValue live) {
+  void AddDifferences(WantedKind& kind, JsonValue live) const {
     live.get_object().erase("status");
     if (const auto wanted = KindDefinition::Parse(CanonicalJson(kind.document.value));
         wanted.ok()) {
-      kind.preview.get_object()["changes"] = resources::DifferencesOf(live, wanted->ToJson());
+      const JsonValue after = wanted->ToJson();
+      const schemas::SensitiveWords words = flags_.mask.words();
+      kind.preview.get_object()["changes"] =
+          resources::DifferencesOf(live, after, MaskOfKind(live, words), MaskOfKind(after, words));
     }
   }
 

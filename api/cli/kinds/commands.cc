@@ -179,6 +179,7 @@ void AddCommands(Command& halo) {
             "leave out the validation rules that Halo cannot run");
   apply.Add("-y,--yes", &flags.is_confirmed,
             "confirm effects such as a dropped adapter, schema or deletion delay");
+  AddMaskFlags(apply, flags.mask);
   Command& remove = kinds.AddCommand("delete", "delete a kind that has no resources",
                                      "halo kinds delete Database");
   remove.Bind(Delete, flags);

@@ -18,6 +18,7 @@ struct KindFlags : resources::FileFlags {
   bool is_confirmed = false;
   bool skips_unsupported = false;
   bool adopts = false;
+  MaskFlags mask = {};
 };
 
 absl::Status Apply(const KindFlags& flags, Format format, std::ostream& out);

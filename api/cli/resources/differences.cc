@@ -75,10 +75,10 @@ void AddDifferences(const std::string& path, Side before, Side after, JsonArray&
 
 }  // namespace
 
-JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after) {
-  const JsonValue no_mask;
+JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after,
+                        const JsonValue& mask_before, const JsonValue& mask_after) {
   JsonArray differences;
-  AddDifferences("", {&before, &no_mask}, {&after, &no_mask}, differences);
+  AddDifferences("", {&before, &mask_before}, {&after, &mask_after}, differences);
   return differences;
 }
 
@@ -103,13 +103,10 @@ JsonValue MaskOfResource(ResourceClient& client, std::string_view kind, const Js
 
 JsonArray MaskedDifferences(ResourceClient& client, std::string_view kind, const JsonValue& before,
                             const JsonValue& after, const MaskFlags& flags) {
-  JsonArray differences;
-  if (!JsonEquals(before, after)) {
-    const JsonValue mask_before = MaskOfResource(client, kind, before, flags);
-    const JsonValue mask_after = MaskOfResource(client, kind, after, flags);
-    AddDifferences("", {&before, &mask_before}, {&after, &mask_after}, differences);
-  }
-  return differences;
+  return JsonEquals(before, after)
+             ? JsonArray()
+             : DifferencesOf(before, after, MaskOfResource(client, kind, before, flags),
+                             MaskOfResource(client, kind, after, flags));
 }
 
 const char* HiddenNote(const JsonValue& difference) {

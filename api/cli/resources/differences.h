@@ -10,8 +10,11 @@
 namespace api::cli::resources {
 
 // Returns an object for each field that differs, sorted by `path`. It has `before` and `after`
-// unless the field is absent there. Lists of different lengths are one field.
-JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after);
+// unless the field is absent there. Lists of different lengths are one field. The masks
+// (schemas/mask.h) say how the values are shown.
+JsonArray DifferencesOf(const JsonValue& before, const JsonValue& after,
+                        const JsonValue& mask_before = nullptr,
+                        const JsonValue& mask_after = nullptr);
 
 // Returns the mask (schemas/mask.h) of a resource of this kind, or of its WritablePart.
 JsonValue MaskOfResource(ResourceClient& client, std::string_view kind, const JsonValue& resource,

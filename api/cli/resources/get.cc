@@ -204,7 +204,9 @@ absl::Status Get(const GetFlags& flags, Format format, std::ostream& out) {
   }
   ASSIGN_OR_RETURN(const Targets targets, ReadTargets(client, flags));
   Lookup lookup;
-  lookup.query = {.as_of = flags.as_of.value_or(""), .is_brief = format != Format::kJson};
+  // Reports are always the present ones, so only a present spec helps to mask them.
+  const bool needs_spec = format == Format::kJson || (flags.shows_reports && !flags.as_of);
+  lookup.query = {.as_of = flags.as_of.value_or(""), .is_brief = !needs_spec};
   if (flags.watches) {
     return WatchTargets(client, targets, lookup, format, out);
   }
@@ -224,7 +226,7 @@ absl::Status Get(const GetFlags& flags, Format format, std::ostream& out) {
   } else if (items.empty()) {
     std::cerr << "no " << Printable(targets.kind->plural) << " found\n";
   } else if (flags.shows_reports) {
-    PrintReports(items, flags.mask, out);
+    PrintReports(client, *targets.kind, items, flags.mask, out);
   } else {
     const Layout layout{!targets.kind->is_root(), std::ranges::any_of(items, HasTenant),
                         std::ranges::any_of(items, IsWaiting)};

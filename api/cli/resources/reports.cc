@@ -10,9 +10,9 @@
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/common/shortened.h"
+#include "api/spec_schema/spec_secrets.h"
 #include "engine/base/status_macros.h"
 #include "projections/statuses/not_yet.h"
-#include "schemas/text_mask.h"
 
 namespace api::cli::resources {
 namespace {
@@ -55,20 +55,54 @@ std::string FailureIn(const JsonValue& report, const JsonValue& resource) {
   return JoinTexts(messages, "; ");
 }
 
-void PrintReports(const JsonArray& resources, const MaskFlags& mask, std::ostream& out) {
+schemas::TextMask MaskOfReports(ResourceClient& client, const Kind& kind, JsonValue resource,
+                                const MaskFlags& flags) {
+  const auto words = flags.words();
+  if (words.empty()) {
+    return schemas::TextMask(words);
+  }
+  const std::string path = PathOf(kind, resource);
+  if (ValueAt(resource, "spec").is_null()) {
+    absl::StatusOr<Reply> whole = client.Get(path);
+    if (!whole.ok()) {
+      return schemas::TextMask::HidingAll(words);
+    }
+    resource = std::move(whole->body);
+  }
+  const auto schema = client.SchemaOf(kind).value_or(nullptr);
+  SecretValues secrets = SecretsOfSpec(schema.get(), ValueAt(resource, "spec"), words);
+  const auto generation = static_cast<std::int64_t>(NumberAt(resource, "generation"));
+  if (MayHaveEarlierSecrets(schema.get(), generation, secrets)) {
+    const absl::StatusOr<Reply> history =
+        client.Get(absl::StrFormat("%s/history?limit=%d", path, kStatesForMasking));
+    if (!history.ok()) {
+      return schemas::TextMask::HidingAll(words);
+    }
+    for (const JsonValue& item : ListAt(history->body, "items")) {
+      secrets.merge(SecretsOfSpec(schema.get(), ValueAt(item, "resource.spec"), words));
+    }
+  }
+  return schemas::TextMask(words, WithEncodings(secrets));
+}
+
+void PrintReports(ResourceClient& client, const Kind& kind, const JsonArray& resources,
+                  const MaskFlags& mask, std::ostream& out) {
   // The longest failure sets the width of every row.
   constexpr std::size_t kFailureBytes = 60;
-  const auto words = mask.words();
   JsonArray rows;
   for (const JsonValue& resource : resources) {
+    if (ListAt(resource, "status.reports").empty()) {
+      continue;
+    }
+    schemas::TextMask texts = MaskOfReports(client, kind, resource, mask);
     for (const JsonValue& report : ListAt(resource, "status.reports")) {
       JsonObject row = MapAt(report, "");
       row["name"] = FullName(resource) + TenantNote(TenancyAt(resource, "tenancy"), out);
       // A script's error comes after its progress.
-      const std::string failure = schemas::TextMask(words).Text(FailureIn(report, resource));
+      const std::string failure = texts.Text(FailureIn(report, resource));
       row["failure"] = ShortenedToBytes(failure.substr(failure.rfind('\n') + 1), kFailureBytes);
       const JsonValue data = MapAt(report, "data");
-      row["data"] = CanonicalJson(schemas::Masked(data, schemas::MaskOf(data, words)));
+      row["data"] = CanonicalJson(schemas::Masked(data, schemas::MaskOf(data, texts)));
       for (const JsonValue& condition : ListAt(report, "conditions")) {
         if (TextAt(condition, "type") == "Available") {
           row["available"] = TextAt(condition, "status");

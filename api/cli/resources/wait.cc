@@ -49,8 +49,10 @@ absl::StatusOr<Goal> ParseGoal(const std::string& typed) {
   return goal;
 }
 
-// Returns why a resource that exists does not meet the goal, or nothing if it does.
-std::string WhyUnmet(const Goal& goal, const Kind& kind, const JsonValue& resource) {
+// Returns why a resource that exists does not meet the goal, or nothing if it does. `mask` may be
+// null.
+std::string WhyUnmet(const Goal& goal, const Kind& kind, const JsonValue& resource,
+                     schemas::TextMask* mask = nullptr) {
   if (goal.is_removal() && IsWaiting(resource)) {
     return WaitingNote(resource);
   }
@@ -74,7 +76,7 @@ std::string WhyUnmet(const Goal& goal, const Kind& kind, const JsonValue& resour
     return engine::LowerCase(status) == goal.status
                ? ""
                : absl::StrFormat("%s is %s%s%s", type, status, message.empty() ? "" : ": ",
-                                 message);
+                                 mask == nullptr ? message : mask->Text(message));
   }
   if (kind.required_adapters.empty() && engine::LowerCase(goal.type) == "reconciled") {
     return goal.status == "true" ? "" : "its kind requires no adapter, so it counts as reconciled";
@@ -87,17 +89,19 @@ std::string WhyUnmet(const Goal& goal, const Kind& kind, const JsonValue& resour
 std::string ExplainUnmet(ResourceClient& client, const Kind& kind, const Goal& goal,
                          JsonValue resource, const MaskFlags& mask) {
   const std::string why = WhyUnmet(goal, kind, resource);
-  std::string lines = (IsPaused(resource) ? "it is paused; " : "") + Printable(why);
+  schemas::TextMask texts = MaskOfReports(client, kind, resource, mask);
+  std::string lines = (IsPaused(resource) ? "it is paused; " : "") +
+                      Printable(WhyUnmet(goal, kind, resource, &texts));
   AddReports(client, kind, resource).IgnoreError();
   for (const JsonValue& report : ListAt(resource, "status.reports")) {
     const std::string failure = FailureIn(report, resource);
     if (NumberAt(report, "observed_generation") >= NumberAt(resource, "generation") &&
         why.find(failure) == std::string::npos) {
       absl::StrAppendFormat(&lines, "\n    %s reports: %s", Printable(TextAt(report, "adapter")),
-                            Printable(failure));
+                            Printable(texts.Text(failure)));
     }
   }
-  return schemas::TextMask(mask.words()).Text(lines);
+  return lines;
 }
 
 absl::Status TimedOut(ResourceClient& client, const WaitFlags& flags, const Goal& goal,

@@ -2,6 +2,7 @@
 
 #include "api/cli/adapter/run_secrets.h"
 #include "api/common/quoting.h"
+#include "api/identity/base64.h"
 #include "api/spec_schema/passwords.h"
 #include "tests/control_plane/resources/fixture.h"
 
@@ -36,6 +37,11 @@ class HiddenSecretsTest : public ResourceCommandTest {
     return Doc("Vault", "a",
                "labels: {db-password: " + secret + "}, spec: {size: 7, pin: " + secret +
                    ", codes: {door: [" + secret + "]}}");
+  }
+  std::string ReadWithMasks(const std::string& path) {
+    auto headers = plane::As(plane::kAlice);
+    headers.push_back({"X-Halo-Mask", "true"});
+    return a().Call({"GET", path, "", headers}).body;
   }
 };
 ON_STORES(HiddenSecretsTest, "Files");
@@ -77,9 +83,7 @@ TEST_P(HiddenSecretsTest, TheServerAddsMasksOnlyIfItIsAsked) {
   Apply(Vault("hush1"));
   const std::string path = kApi + ("vaults/" + IdOf("vault a"));
   EXPECT_THAT(a().Get(path).body, AllOf(Not(HasSubstr("secrets")), Not(HasSubstr("***"))));
-  auto headers = plane::As(plane::kAlice);
-  headers.push_back({"X-Halo-Mask", "true"});
-  EXPECT_THAT(a().Call({"GET", path, "", headers}).body,
+  EXPECT_THAT(ReadWithMasks(path),
               AllOf(HasSubstr(R"("secrets":{"labels":{"db-password":"***"},)"
                               R"("spec":{"codes":{"door":{"0":"***"}},"pin":"***"}})"),
                     HasSubstr(R"("pin":"hush1")")));
@@ -99,6 +103,90 @@ TEST_P(HiddenSecretsTest, ARunKnowsTheSecretsOfItsInput) {
                                             api::cli::adapter::RunSecrets().Of(input, read)),
             "*** *** *** large");
   EXPECT_EQ(reads, 1);
+}
+
+TEST_P(HiddenSecretsTest, ReportsHideTheSecretsOfPresentAndEarlierSpecs) {
+  Define("required_adapters: [lock]");
+  Apply(Vault("hush1"));
+  Apply(Doc("Vault", "a", "spec: {image: plain, pin: hush2, codes: {door: ['482913', 'x7']}}"));
+  const std::string path = kApi + ("vaults/" + IdOf("vault a"));
+  a().Post(path + "/statuses", R"({"adapter": "lock", "observed_generation": 2,
+      "data": {"old": "hush1", "run": ["mysql -phush2 plain"], "door": 482913, "short": "x7",
+               "chip": "x75", "encoded": "aHVzaDI=", "users": {"hush2": 1}},
+      "conditions": [{"type": "Applied", "status": "True"}, {"type": "Health", "status": "True"},
+          {"type": "Available", "status": "False", "reason": "Bad-hush2",
+           "message": "tried hush1 and hush2"}]})");
+  const std::string data = R"("door":"***","encoded":"***","old":"***",)";
+  EXPECT_THAT(Sh("halo get vaults --reports"),
+              AllOf(HasSubstr("tried *** and ***"),
+                    HasSubstr(R"({"chip":"x75",)" + data +
+                              R"("run":["mysql -p*** plain"],"short":"***","users":"***"})")));
+  EXPECT_THAT(Sh("halo get vaults --reports --as-of " + Json("history vault a").At("/items/1/tx")),
+              AllOf(HasSubstr("tried"), Not(HasSubstr("hush"))));
+  for (const std::string goal : {"Reconciled", "Ready"}) {
+    EXPECT_THAT(Sh("halo wait vault a --timeout 0 --for " + goal),
+                AllOf(HasSubstr("tried *** and ***"), Not(HasSubstr("hush"))));
+  }
+  EXPECT_THAT(ReadWithMasks(path + "/statuses"),
+              AllOf(HasSubstr(data), HasSubstr(R"("reason":"Bad-***")")));
+  EXPECT_THAT(a().Get("/api/v1/streams/statuses/records").body,
+              AllOf(HasSubstr("mysql -p*** plain"), Not(HasSubstr("hush"))));
+  // Adapters pass values to each other through the reports.
+  EXPECT_THAT(a().Get(path + "/statuses").body, Not(HasSubstr("***")));
+  EXPECT_EQ(Json("get vault a --reports").At("/status/reports/0/data/old"), "hush1");
+  EXPECT_THAT(Sh("halo get vaults --reports --show-secrets"), Not(HasSubstr("***")));
+}
+
+TEST_P(HiddenSecretsTest, AKindHidesTheValuesThatItGivesForSecrets) {
+  Write("kind.yaml", R"(
+kind: Vault
+plural: vaults
+schema:
+  $schema: https://json-schema.org/draft/2020-12/schema
+  $defs: {pin: {type: string, format: password}, unused: {format: password, default: hush1}}
+  allOf: [{properties: {code: {examples: [hush1]}}}]
+  properties:
+    size: {default: plain1}
+    code: {$ref: '#/$defs/pin', default: hush1, enum: [hush1, hush2]}
+    apiToken: {default: hush1}
+    login: {default: {user: plain1, pin: hush1}, properties: {pin: {$ref: '#/$defs/pin'}}}
+)");
+  ASSERT_THAT(Sh("halo kinds apply -f kind.yaml"), StartsWith("0 "));
+  Apply(Doc("Vault", "a"));
+  const std::string change = "sed 's/1/2/g; s/2020-22/2020-12/' kind.yaml | halo kinds apply -f - ";
+  EXPECT_THAT(Sh(change + "--dry-run"),
+              AllOf(HasSubstr(R"(+ schema.properties.code.default: "***" (a secret differs))"),
+                    HasSubstr(R"(spec.size goes from "plain1" to "plain2")"),
+                    HasSubstr(R"(+ schema.properties.login.default.user: "plain2")"),
+                    Not(HasSubstr("hush"))));
+  EXPECT_THAT(Sh(change + "--dry-run -o json"), AllOf(HasSubstr("***"), Not(HasSubstr("hush"))));
+  EXPECT_THAT(Sh(change + "--dry-run --show-secrets"), HasSubstr("hush2"));
+  EXPECT_THAT(a().Get("/api/v1/streams/kinds/records").body,
+              AllOf(HasSubstr("plain1"), Not(HasSubstr("hush"))));
+  EXPECT_EQ(Sh("halo kinds get Vault -o yaml | halo kinds apply -f -"), "0 kind/Vault unchanged\n");
+}
+
+TEST(RunSecretsTest, TheBase64OfASecretIsHidden) {
+  const auto masked = [](const std::string& secret, const std::string& output) {
+    const std::string input = R"({"password": ")" + secret + R"("})";
+    return api::cli::adapter::MaskedOutput(
+        output, api::cli::adapter::RunSecrets().Of(
+                    input, [](const std::string& /*path*/) { return api::JsonValue(); }));
+  };
+  EXPECT_EQ(masked("hunter2", "aHVudGVyMg== aHVudGVyMgo= aHVudGluZw=="), "*** *** aHVudGluZw==");
+  EXPECT_EQ(masked("hunter2", "YWw6aHVudGVyMg== YW5uOmh1bnRlcjI= YW5uYTpodW50ZXIy"),
+            "YWw6*** YW5uOm***I= YW5uYTp***");
+  const std::string secret = std::string(50, 'x') + std::string(20, 'y');
+  for (const std::size_t width : {64U, 76U}) {
+    EXPECT_EQ(masked(secret, api::EncodeBase64(secret + "\n").insert(width, "\n  ")), "***\n  ***");
+  }
+}
+
+TEST(RunSecretsTest, AllIsHiddenIfTheSearchWouldTakeTooLong) {
+  std::vector<std::string> secrets(20'000);
+  std::ranges::generate(secrets, [i = 0]() mutable { return "hush" + std::to_string(++i); });
+  EXPECT_EQ(api::cli::adapter::MaskedOutput("short\n" + std::string(200'000, 'x'), secrets),
+            "short\n***");
 }
 
 TEST(SchemaPasswordsTest, OnlyTheSchemasOfAValueDecide) {

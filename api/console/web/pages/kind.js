@@ -5,8 +5,9 @@ import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { count, number } from '../lib/format.js';
 import { kindButtons } from '../shared/kind_actions.js';
-import { SOURCES, definitionText, differingFiles, kindLink, readKind } from '../shared/kinds.js';
+import { SOURCES, differingFiles, kindLink, readKind, writablePart } from '../shared/kinds.js';
 import { schemaFields } from '../shared/schema_fields.js';
+import { maskOf, masked, maskedJson } from '../shared/secrets.js';
 import { filters, matches, noMatch, textFilter } from '../ui/filters.js';
 import {
   columns,
@@ -90,9 +91,10 @@ function definitionFacts(definition, kinds) {
 /** @param {Route} route */
 export async function load({ id, query }) {
   const [definition, { kinds, differingKinds }] = await Promise.all([readKind(id), get('kinds')]);
-  const fields = definition.schema && schemaFields(definition.schema);
+  const mask = definition.schema ? maskOf(definition, 'schema') : null;
+  const fields = definition.schema && schemaFields(masked(definition.schema, mask));
   const skipped = definition.status?.skippedRules ?? [];
-  const text = definitionText(definition);
+  const json = () => maskedJson(writablePart(definition), mask && { schema: mask });
   return () => [
     head(
       under('kinds', 'Kinds', id),
@@ -127,7 +129,7 @@ export async function load({ id, query }) {
         'Definition',
         null,
         definitionFacts(definition, kinds),
-        h('details', h('summary', 'As JSON'), h('pre.record', text)),
+        h('details', h('summary', 'As JSON'), json()),
       ),
     ),
   ];

@@ -12,6 +12,9 @@ const membersOf = (value) => (typeof value === 'object' ? { ...value } : {});
 /** @param {unknown} value @returns {unknown[]} */
 const itemsOf = (value) => (Array.isArray(value) ? value : []);
 
+/** No mask may be saved. The server fills in a default that is left out. @param {unknown} value */
+const isMasked = (value) => JSON.stringify(value ?? null).includes('***');
+
 /** It follows only JSON pointers. @param {unknown} reference @param {unknown} root */
 function targetOf(reference, root) {
   if (typeof reference !== 'string' || !/^#(\/|$)/.test(reference)) return undefined;
@@ -50,7 +53,7 @@ function firstObject(parts, walk, level) {
     [...names].flatMap((name) => {
       const own = properties.flatMap((one) => partsOf(one[name], walk));
       const isWanted = required.has(name) || keyword(own, 'default') !== undefined;
-      return isWanted && !keyword(own, 'readOnly')
+      return isWanted && !keyword(own, 'readOnly') && !isMasked(keyword(own, 'default'))
         ? [[name, firstValue(own, walk, level + 1)]]
         : [];
     }),
@@ -61,7 +64,7 @@ function firstObject(parts, walk, level) {
 function firstValue(parts, walk, level) {
   const given = [keyword(parts, 'default'), keyword(parts, 'const')]
     .concat(itemsOf(keyword(parts, 'enum')))
-    .find((value) => value !== undefined);
+    .find((value) => value !== undefined && !isMasked(value));
   if (given !== undefined) return given;
   if (level > MOST_LEVELS) return null;
   const implied = keyword(parts, 'properties') || keyword(parts, 'required') ? 'object' : 'string';
@@ -75,7 +78,7 @@ function firstValue(parts, walk, level) {
   return type === 'boolean' ? false : '';
 }
 
-/** @param {unknown} schema A kind without one starts from an empty object. */
+/** @param {unknown} schema It is masked. A kind without one starts from an empty object. */
 export function firstSpec(schema) {
   const walk = { root: schema, steps: 0 };
   return firstObject(partsOf(schema, walk), walk, 0);

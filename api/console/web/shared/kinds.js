@@ -9,12 +9,19 @@ import { read } from './resources.js';
 export const KIND = 'kinds/{kind}';
 export const SOURCES = { file: 'Configuration', journal: 'Journal' };
 
-/** @param {string} kind @returns {Promise<Api['KindDefinition']>} */
+/** @typedef {Api['KindDefinition'] & {secrets?: Mask}} MaskedDefinition */
+
+/** @param {string} kind @returns {Promise<MaskedDefinition>} */
 export const readKind = (kind) => read(KIND, { kind });
 
 /** @param {Api['KindDefinition']} definition */
-export const definitionText = (definition) =>
-  JSON.stringify({ ...definition, status: undefined }, null, 2);
+export const writablePart = (definition) =>
+  Object.fromEntries(
+    Object.entries(definition).filter(([key]) => key !== 'status' && key !== 'secrets'),
+  );
+
+/** It has the real values of secrets. @param {Api['KindDefinition']} definition */
+export const definitionText = (definition) => JSON.stringify(writablePart(definition), null, 2);
 
 /** @param {string | undefined} name @param {Api['KindSummary'][]} readable */
 export const kindLink = (name, readable) =>

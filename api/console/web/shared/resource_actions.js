@@ -14,6 +14,7 @@ import { readKind } from './kinds.js';
 import { CODE, LABELS_HINT, parseLabels, parseObject, refuseRounded } from './resource_edit.js';
 import { ResourcePicker } from './resource_picker.js';
 import { kindName } from './resources.js';
+import { maskOf, masked } from './secrets.js';
 import {
   creatableTenants,
   dimensionFields,
@@ -70,9 +71,10 @@ const targetPickers = ({ references = [] }, kinds) =>
       pickerOf(target, kinds, { type, min, max }) ?? [],
   );
 
-/** @param {Api['KindDefinition']} definition */
-function specField({ kind, schema }) {
-  const spec = firstSpec(schema);
+/** @param {import('./kinds.js').MaskedDefinition} definition */
+function specField(definition) {
+  const { kind, schema } = definition;
+  const spec = firstSpec(masked(schema, maskOf(definition, 'schema')));
   refuseRounded(spec, 'spec', 'halo apply');
   const text = JSON.stringify(spec, null, 2);
   const rows = Math.min(text.split('\n').length + 2, 14);

@@ -1,5 +1,5 @@
-// Hides the secrets of resources and reports until a click reveals them. The server says what they
-// are: it adds a mask, which schemas/mask.h describes, to each resource and report.
+// Hides the secrets of resources, reports and kinds until a click reveals them. The server says
+// what they are: it adds a mask, which schemas/mask.h describes, to each of them.
 
 import { h } from '../lib/dom.js';
 import { copyButton } from '../ui/buttons.js';
@@ -14,13 +14,24 @@ export function maskAt(mask, key) {
 
 /**
  * All is hidden if the server has sent no mask.
- * @param {Resource | AdapterReport} owner @param {'spec' | 'labels' | 'data'} part
+ * @param {{secrets?: Mask}} owner @param {'spec' | 'labels' | 'data' | 'schema'} part
  */
 export const maskOf = ({ secrets = HIDDEN }, part) => maskAt(secrets, part);
 
 /** @param {unknown} value @returns {[string, unknown][]} */
 export const membersOf = (value) =>
   value && typeof value === 'object' && !JSON.isRawJSON?.(value) ? Object.entries(value) : [];
+
+/**
+ * Returns the value as it is shown. Never send that to the server.
+ * @param {unknown} value @param {Mask} mask @returns {unknown}
+ */
+export function masked(value, mask) {
+  if (!mask) return value;
+  if (typeof mask === 'string') return mask;
+  const members = membersOf(value).map(([key, inner]) => [key, masked(inner, maskAt(mask, key))]);
+  return Array.isArray(value) ? members.map(([, item]) => item) : Object.fromEntries(members);
+}
 
 /**
  * The secret is in the page only while it is revealed. It stays so until its value changes.
@@ -76,7 +87,7 @@ function partsOf(value, mask, indent) {
 }
 
 /**
- * Shows a spec or a report's data, with buttons that copy it.
+ * Shows a spec, a report's data or a kind, with buttons that copy it.
  * @param {object | undefined} value @param {Mask} mask
  */
 export function maskedJson(value, mask) {
