@@ -2,7 +2,9 @@
 
 #include "api/common/json_fields.h"
 #include "api/common/stored_json.h"
+#include "api/dispatch/masked_answers.h"
 #include "api/import/hyperfleet_rows.h"
+#include "api/mirror/masked_rows.h"
 #include "engine/backend/stream_name.h"
 #include "engine/base/check.h"
 #include "engine/base/guard.h"
@@ -112,9 +114,13 @@ absl::StatusOr<std::string> AuditRowOf(const engine::Record& record) {
 class ChangeWriter {
  public:
   ChangeWriter(Store& store, const MirrorCut& cut, MirrorTransaction& mirror)
-      : store_(store), cut_(cut), view_(*cut.main), mirror_(mirror) {}
+      : store_(store),
+        cut_(cut),
+        view_(*cut.main),
+        mirror_(mirror),
+        masks_(store.journal(), cut.main, cut.kinds, MaskedWords()) {}
 
-  absl::StatusOr<MirrorChanges> Write(const engine::Cursors& from) {
+  absl::StatusOr<MirrorChanges> Write(engine::Cursors from) {
     RETURN_IF_ERROR(Advance(from, *cut_.audit->Find(schemas::kAuditStream)));
     changes_.cursors.push_back(audit_at_);
     const std::uint64_t first = HealthyImage<projections::AuditTrail>(*cut_.audit).first();
@@ -123,9 +129,16 @@ class ChangeWriter {
     }
     for (const engine::StreamId id : schemas::StreamsWhere(IsMirroredFromMain)) {
       const engine::StreamView& stream = *view_.Find(id);
+      const std::size_t refills = changes_.refilled.size();
       RETURN_IF_ERROR(Advance(from, stream));
       changes_.cursors.push_back({id, stream.position, stream.digest});
+      // Reports are masked with the secrets of their resources.
+      static_assert(schemas::kResourcesStream < schemas::kStatusesStream);
+      if (id == schemas::kResourcesStream && changes_.refilled.size() > refills) {
+        std::erase_if(from, [](const auto& at) { return at.stream == schemas::kStatusesStream; });
+      }
     }
+    RETURN_IF_ERROR(masks_.status());
     return changes_;
   }
 
@@ -224,6 +237,19 @@ class ChangeWriter {
     mirror_.Remove(MirrorTable::kReferences, id);
     if (mirror_.Remove(MirrorTable::kResources, id) && entry != nullptr) {
       AddResource(*entry);
+      MaskReportsAgain(id);
+    }
+  }
+
+  // A new spec may have a secret that is in a report already.
+  void MaskReportsAgain(std::string_view id) {
+    const auto reports = image<projections::StatusesImage>().Reports(id);
+    if (reports.empty() || !masks_.Of(id).has_values()) {
+      return;
+    }
+    ChangeStatus(id);
+    for (const projections::ReportEntry* report : reports) {
+      ChangeStatus(projections::ReportKey(id, report->adapter()));
     }
   }
 
@@ -251,7 +277,7 @@ class ChangeWriter {
     if (key.find('/') == std::string_view::npos) {
       const projections::StatusEntry* status = statuses.Find(key);
       if (mirror_.Remove(MirrorTable::kConditions, key) && status != nullptr) {
-        AddAll(MirrorTable::kConditions, importing::ConditionRowsOf(status->table()));
+        AddAll(MirrorTable::kConditions, MaskedConditionRowsOf(status->table(), masks_));
       }
       return;
     }
@@ -281,7 +307,7 @@ class ChangeWriter {
   }
 
   void AddResource(const projections::ResourceEntry& entry) {
-    const projections::ResourceState state = projections::StateOf(entry.table());
+    const projections::ResourceState state = MaskedStateOf(entry.table(), masks_);
     mirror_.Add(MirrorTable::kResources, importing::ResourceRowOf(state));
     AddAll(MirrorTable::kLabels, importing::LabelRowsOf(state));
     AddAll(MirrorTable::kReferences, importing::ReferenceRowsOf(state));
@@ -291,7 +317,7 @@ class ChangeWriter {
     const auto* resource = image<projections::ResourcesImage>().Find(report.resource_id());
     mirror_.Add(
         MirrorTable::kReports,
-        importing::ReportRowOf(report.table(), resource == nullptr ? "" : resource->kind()));
+        MaskedReportRowOf(report.table(), resource == nullptr ? "" : resource->kind(), masks_));
   }
 
   void AddAll(MirrorTable table, const std::vector<std::string>& rows) {
@@ -318,7 +344,7 @@ class ChangeWriter {
     RETURN_IF_ERROR(Fill(MirrorTable::kConditions, statuses.tree<projections::ByStatusId>(),
                          [this](const auto& row) {
                            AddAll(MirrorTable::kConditions,
-                                  importing::ConditionRowsOf(row.entry->table()));
+                                  MaskedConditionRowsOf(row.entry->table(), masks_));
                          }));
     return Fill(MirrorTable::kReports, statuses.tree<projections::ByReport>(),
                 [this](const auto& row) { AddReport(*row.entry); });
@@ -397,6 +423,7 @@ class ChangeWriter {
   const MirrorCut& cut_;
   const engine::View& view_;
   MirrorTransaction& mirror_;
+  ReportMasks masks_;
   engine::StreamCursor audit_at_;  // The last entry that the mirror has.
   MirrorChanges changes_;
 };
@@ -405,7 +432,8 @@ class ChangeWriter {
 
 // The audit has a lane of its own. The main view is newer than `before`, so it lacks nothing up to
 // that transaction, and the last view of the audit lacks nothing up to the main one's.
-absl::StatusOr<MirrorCut> MirrorCut::Take(Store& store, engine::Term& term) {
+absl::StatusOr<MirrorCut> MirrorCut::Take(KindCatalog& kinds, engine::Term& term) {
+  Store& store = kinds.store();
   const std::uint64_t history_changes = store.runtime().history_changes();
   const engine::ViewPtr before = store.audit().Last();
   MirrorCut cut;
@@ -421,11 +449,12 @@ absl::StatusOr<MirrorCut> MirrorCut::Take(Store& store, engine::Term& term) {
   }
   const auto earlier = engine::ImageIn<projections::AuditTrail>(*before);
   if (!earlier.ok() || (*earlier)->first() != trail->first()) {
-    return Take(store, term);  // The entry that cut the audit may be later than `before`.
+    return Take(kinds, term);  // The entry that cut the audit may be later than `before`.
   }
   const engine::View& newest = before->tx > cut.main->tx ? *before : *cut.main;
   cut.tx = newest.tx;
   cut.at = newest.at;
+  ASSIGN_OR_RETURN(cut.kinds, kinds.Load(*cut.main));
   return cut;
 }
 

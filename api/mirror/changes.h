@@ -6,6 +6,7 @@
 
 #pragma once
 
+#include "api/dispatch/kind_catalog.h"
 #include "api/mirror/tables.h"
 #include "api/replica/leader_job.h"
 
@@ -14,12 +15,13 @@ namespace api::mirror {
 // The store after one transaction.
 struct MirrorCut {
   // Catches up. Fails while a stream that the mirror shows is damaged, withheld or being rebuilt.
-  static absl::StatusOr<MirrorCut> Take(Store& store, engine::Term& term);
+  static absl::StatusOr<MirrorCut> Take(KindCatalog& kinds, engine::Term& term);
 
   engine::Tx tx = engine::Tx::kBeforeFirst;
   engine::Timestamp at;
   engine::ViewPtr main;
   engine::ViewPtr audit;  // It may have entries of later transactions.
+  KindsPtr kinds;
 };
 
 struct MirrorChanges {

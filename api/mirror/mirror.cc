@@ -2,7 +2,9 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/dispatch/masked_answers.h"
 #include "api/mirror/changes.h"
+#include "api/mirror/masked_rows.h"
 #include "engine/base/backoff.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -47,9 +49,10 @@ absl::StatusOr<std::string> MirrorOwnerAfter(const MirrorClaim& claim, const Mir
 // it finds there, so a lost commit and a restored or emptied database need no care of their own.
 class Mirror::Leadership {
  public:
-  Leadership(Mirror& mirror, Store& store, engine::Term& term, engine::Duration lease_ttl)
+  Leadership(Mirror& mirror, KindCatalog& kinds, engine::Term& term, engine::Duration lease_ttl)
       : mirror_(mirror),
-        store_(store),
+        kinds_(kinds),
+        store_(kinds.store()),
         term_(term),
         lease_ttl_(lease_ttl),
         check_interval_(std::min(kMirrorCheckInterval, lease_ttl / kMirrorMissedChecks)),
@@ -98,15 +101,22 @@ class Mirror::Leadership {
     if (written_at < mirror_.current_at_.load()) {
       mirror_.current_at_ = written_at;
     }
-    ASSIGN_OR_RETURN(const engine::Cursors from, Admit(claim));
+    ASSIGN_OR_RETURN(engine::Cursors from, Admit(claim));
     // The cut is taken under the mirror's lock, so it is never older than the position there.
     const engine::Duration began = engine::SystemClock().SinceBoot();
-    ASSIGN_OR_RETURN(const MirrorCut cut, MirrorCut::Take(store_, term_));
+    ASSIGN_OR_RETURN(const MirrorCut cut, MirrorCut::Take(kinds_, term_));
     ASSIGN_OR_RETURN(const std::string owner, MirrorOwnerAfter(claim, cut));
+    if (std::exchange(masked_kinds_, cut.kinds) != cut.kinds) {
+      masking_ = FingerprintOfMasking(*cut.kinds, MaskedWords());
+    }
+    if (claim.masking != masking_) {
+      std::erase_if(from, [](const auto& at) { return at.stream == schemas::kResourcesStream; });
+    }
     ASSIGN_OR_RETURN(const MirrorChanges changes,
                      WriteMirrorChanges(store_, from, cut, transaction));
-    RETURN_IF_ERROR(transaction.Commit(
-        {cut.tx, cut.at, token_, store_.cursors().Show({cut.tx, changes.cursors}), owner}));
+    RETURN_IF_ERROR(
+        transaction.Commit({cut.tx, cut.at, token_,
+                            store_.cursors().Show({cut.tx, changes.cursors}), owner, masking_}));
     tx_ = cut.tx;
     next_check_ = engine::Deadline::After(check_interval_);
     mirror_.current_at_ = began;
@@ -158,6 +168,7 @@ class Mirror::Leadership {
   }
 
   Mirror& mirror_;
+  KindCatalog& kinds_;
   Store& store_;
   engine::Term& term_;
   const engine::Duration lease_ttl_;
@@ -169,13 +180,15 @@ class Mirror::Leadership {
   engine::Tx tx_ = engine::Tx::kBeforeFirst;
   engine::Deadline next_check_ = engine::Deadline::After({});
   absl::Status reported_;
+  KindsPtr masked_kinds_;
+  std::string masking_;  // It is the fingerprint for those kinds.
 };
 
 void Mirror::Start(Host& host) {
   job_ =
       &host.Keep<LeaderJob>(host.store, LeaderJob::Options{"mirror", host.lease_ttl, "mirror"},
-                            [this, &store = host.store, ttl = host.lease_ttl](engine::Term& term) {
-                              Leadership(*this, store, term, ttl).Run();
+                            [this, &kinds = host.kinds, ttl = host.lease_ttl](engine::Term& term) {
+                              Leadership(*this, kinds, term, ttl).Run();
                             });
 }
 

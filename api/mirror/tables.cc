@@ -182,12 +182,15 @@ absl::StatusOr<MirrorClaim> ParseMirrorClaim(const engine::SqlRow& row, bool lac
                                          ", which only a newer release can write");
   }
   const std::size_t blank = row[1].find(' ');
-  return MirrorClaim{row[1].substr(0, blank),
+  const std::string writer = row[1].substr(0, blank);
+  const std::size_t slash = writer.find('/');
+  return MirrorClaim{writer.substr(0, slash),
                      row[2],
                      row[3] == "true",
                      lacked_tables,
                      std::chrono::milliseconds(std::strtoll(row[4].c_str(), nullptr, 10)),
-                     blank == std::string::npos ? "" : row[1].substr(blank + 1)};
+                     blank == std::string::npos ? "" : row[1].substr(blank + 1),
+                     slash == std::string::npos ? "" : writer.substr(slash + 1)};
 }
 
 }  // namespace
@@ -286,8 +289,10 @@ absl::Status MirrorTransaction::SendIfDue() {
 absl::Status MirrorTransaction::Commit(const MirrorPosition& position) {
   QueueSteps();
   const bool has_time = position.tx != engine::Tx::kBeforeFirst;
-  // The id shares the token's column, because the role may lack the right to add a column.
-  const std::string writer = position.lease_token + " " + position.store_id;
+  // These share the token's column, because the role may lack the right to add a column. Release
+  // 0.7.0 takes the fingerprint for a part of the token, and so removes it when it writes.
+  const std::string writer =
+      position.lease_token + "/" + position.masking + " " + position.store_id;
   steps_.push_back({kMirrorPositionSql,
                     {std::to_string(Raw(position.tx)),
                      has_time ? engine::FormatTimestamp(position.committed_at) : "", writer,

@@ -34,6 +34,7 @@ struct MirrorPosition {
   std::string lease_token = {};
   std::string cursor = {};  // It is sealed, so only the store that wrote it can read it.
   std::string store_id = {};
+  std::string masking = {};  // It is the FingerprintOfMasking of the rows.
 };
 
 // A transaction finds this in the mirror. The texts are empty if `position` has no row.
@@ -44,6 +45,7 @@ struct MirrorClaim {
   bool lacked_tables = false;  // The cursor then says nothing about the rows.
   engine::Duration age = {};   // The time since the last write.
   std::string store_id = {};   // Older releases leave it empty.
+  std::string masking = {};    // A release that masks nothing leaves it empty.
 };
 
 struct MirrorInspection {

@@ -44,7 +44,8 @@ absl::Status SqlCopies::Update(api::Store& store) {
   api::mirror::MirrorTransaction mirror(*session);
   RETURN_IF_ERROR(mirror.Begin({}).status());
   const engine::ViewPtr view = store.main().Last();
-  const api::mirror::MirrorCut cut{view->tx, view->at, view, store.audit().Last()};
+  const auto kinds = std::make_shared<api::Kinds>(api::Kinds{projections::Registry::Stock()});
+  const api::mirror::MirrorCut cut{view->tx, view->at, view, store.audit().Last(), kinds};
   ASSIGN_OR_RETURN(const auto changes, WriteMirrorChanges(store, mirrored_, cut, mirror));
   RETURN_IF_ERROR(mirror.Commit({}));
   mirrored_ = changes.cursors;
