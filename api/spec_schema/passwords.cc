@@ -10,14 +10,10 @@
 #include "api/common/shortened.h"
 #include "api/spec_schema/compiler.h"
 #include "api/spec_schema/rule_check.h"
+#include "api/spec_schema/scalar_check.h"
 
 namespace api {
 namespace {
-
-bool HasPasswordFormat(const SchemaNode& node) {
-  const KubernetesFormat* format = node.scalar.kubernetes_format;
-  return format != nullptr && format->name == "password";
-}
 
 // The schemas that may apply to one value.
 class ApplyingSchemas {

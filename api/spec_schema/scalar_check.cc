@@ -12,6 +12,8 @@
 namespace api {
 namespace {
 
+constexpr char kOtherPassword[] = "must be a password that the schema allows";
+
 unsigned TypesOf(const JsonValue& value) {
   if (value.is_number()) {
     return IsWhole(value) ? kNumberType | kIntegerType : kNumberType;
@@ -107,6 +109,11 @@ std::optional<Broken> CheckText(const ScalarRules& rules, std::string_view text)
 
 }  // namespace
 
+bool HasPasswordFormat(const SchemaNode& node) {
+  const KubernetesFormat* format = node.scalar.kubernetes_format;
+  return format != nullptr && format->name == "password";
+}
+
 std::optional<Broken> CheckScalar(const SchemaNode& node, const JsonValue& value) {
   if (node.never) {
     return Broken{"is not allowed", ""};
@@ -117,10 +124,14 @@ std::optional<Broken> CheckScalar(const SchemaNode& node, const JsonValue& value
   if (node.allowed && std::ranges::none_of(*node.allowed, [&value](const JsonValue& one) {
         return EqualValues(one, value);
       })) {
-    return Broken{DescribeAllowed(*node.allowed), "enum"};
+    return Broken{HasPasswordFormat(node) ? kOtherPassword : DescribeAllowed(*node.allowed),
+                  "enum"};
   }
   if (node.constant && !EqualValues(*node.constant, value)) {
-    return Broken{absl::StrFormat("must be %s", CanonicalJson(*node.constant)), "enum"};
+    return Broken{HasPasswordFormat(node)
+                      ? kOtherPassword
+                      : absl::StrFormat("must be %s", CanonicalJson(*node.constant)),
+                  "enum"};
   }
   if (value.is_number()) {
     if (auto broken = CheckNumber(node.scalar, value)) {

@@ -21,4 +21,6 @@ struct Broken {
 std::optional<Broken> CheckScalar(const SchemaNode& node, const JsonValue& value);
 std::optional<Broken> CheckArrayCounts(const ArrayRules& rules, const JsonArray& array);
 
+bool HasPasswordFormat(const SchemaNode& node);
+
 }  // namespace api

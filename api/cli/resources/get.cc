@@ -204,8 +204,8 @@ absl::Status Get(const GetFlags& flags, Format format, std::ostream& out) {
   }
   ASSIGN_OR_RETURN(const Targets targets, ReadTargets(client, flags));
   Lookup lookup;
-  // Reports are always the present ones, so only a present spec helps to mask them.
-  const bool needs_spec = format == Format::kJson || (flags.shows_reports && !flags.as_of);
+  // Reports are masked with the secrets of the spec.
+  const bool needs_spec = format == Format::kJson || flags.shows_reports;
   lookup.query = {.as_of = flags.as_of.value_or(""), .is_brief = !needs_spec};
   if (flags.watches) {
     return WatchTargets(client, targets, lookup, format, out);

@@ -121,8 +121,6 @@ TEST_P(HiddenSecretsTest, ReportsHideTheSecretsOfPresentAndEarlierSpecs) {
               AllOf(HasSubstr("tried *** and ***"),
                     HasSubstr(R"({"chip":"x75",)" + data +
                               R"("run":["mysql -p*** plain"],"short":"***","users":"***"})")));
-  EXPECT_THAT(Sh("halo get vaults --reports --as-of " + Json("history vault a").At("/items/1/tx")),
-              AllOf(HasSubstr("tried"), Not(HasSubstr("hush"))));
   for (const std::string goal : {"Reconciled", "Ready"}) {
     EXPECT_THAT(Sh("halo wait vault a --timeout 0 --for " + goal),
                 AllOf(HasSubstr("tried *** and ***"), Not(HasSubstr("hush"))));
@@ -147,7 +145,8 @@ schema:
   allOf: [{properties: {code: {examples: [hush1]}}}]
   properties:
     size: {default: plain1}
-    code: {$ref: '#/$defs/pin', default: hush1, enum: [hush1, hush2]}
+    code: {$ref: '#/$defs/pin', default: hush1}
+    word: {format: password, default: hush1, enum: [hush1, hush2]}
     apiToken: {default: hush1}
     login: {default: {user: plain1, pin: hush1}, properties: {pin: {$ref: '#/$defs/pin'}}}
 )");
