@@ -13,6 +13,7 @@
 #include "api/cli/core/progress.h"
 #include "api/cli/store/commands.h"
 #include "api/cli/store/print.h"
+#include "api/cli/store/program_records.h"
 #include "api/cli/store/storage.h"
 #include "api/cli/store/stream_place.h"
 #include "api/common/durable_file.h"
@@ -32,13 +33,16 @@ constexpr engine::Duration kPatience = std::chrono::seconds(60);
 
 // A row with all that its checksum is taken over, so that what was exported can be verified, and
 // read back, without the store.
-std::string ExportLine(const Record& row, const std::string& stream) {
+std::string ExportLine(const Record& row, const std::string& stream, bool is_of_person_keys) {
+  const std::string payload = is_of_person_keys && (row.flags & engine::kTombstone) == 0
+                                  ? kWithheldMember
+                                  : R"("payload":")" + engine::ToHex(row.payload.view()) + '"';
   return absl::StrFormat(
       "{\"stream\":\"%s\",\"position\":%d,\"tx\":%d,\"at\":\"%s\",\"key\":\"%s\",\"previous\":%d,"
-      "\"flags\":%d,\"checksum\":\"%s\",\"digest\":\"%s\",\"payload\":\"%s\"}\n",
+      "\"flags\":%d,\"checksum\":\"%s\",\"digest\":\"%s\",%s}\n",
       stream, Raw(row.position), Raw(row.tx), engine::FormatTimestamp(row.at),
       engine::ToHex(row.key), Raw(row.previous), row.flags, engine::ToHex(row.checksum),
-      engine::ToHex(Raw(row.digest)), engine::ToHex(row.payload.view()));
+      engine::ToHex(Raw(row.digest)), payload);
 }
 
 // A file that is there whole and durable after Finish, and not at all before.
@@ -87,8 +91,9 @@ class ExportFile {
 };
 
 // Writes the rows of the range that the stream has, and returns their number.
-absl::StatusOr<std::uint64_t> Export(engine::Journal& journal, const engine::StreamSpec& spec,
+absl::StatusOr<std::uint64_t> Export(engine::Engine& store, const engine::StreamSpec& spec,
                                      const RecordRange& range, const std::string& path) {
+  engine::Journal& journal = store.journal();
   ASSIGN_OR_RETURN(const auto tails, journal.Tails(Deadline::Infinite()));
   const engine::Checkpoint end = EndOfStream(tails, spec.id);
   RETURN_IF_ERROR(range.CheckBeginsBy(end.position()));
@@ -102,9 +107,10 @@ absl::StatusOr<std::uint64_t> Export(engine::Journal& journal, const engine::Str
   while (place.has_more()) {
     ASSIGN_OR_RETURN(const std::vector<Record> rows,
                      journal.ReadStream(spec.id, place.next(), kRowsAtOnce, Deadline::Infinite()));
+    ASSIGN_OR_RETURN(const bool are_keys, ArePersonKeys(store, rows));
     std::string lines;
     RETURN_IF_ERROR(place.TakePage(rows, [&](const Record& row) {
-      lines += ExportLine(row, spec.name);
+      lines += ExportLine(row, spec.name, are_keys);
       ++count;
       return CheckRow(row, spec.name);
     }));
@@ -151,7 +157,7 @@ absl::Status JournalExport(const ExportFlags& flags, Format format, std::ostream
   ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store, Stores::kAny));
   ASSIGN_OR_RETURN(const engine::StreamSpec spec,
                    FindStream(store->journal().catalogue(), flags.stream));
-  ASSIGN_OR_RETURN(const std::uint64_t rows, Export(store->journal(), spec, range, flags.file));
+  ASSIGN_OR_RETURN(const std::uint64_t rows, Export(*store, spec, range, flags.file));
   if (format == Format::kJson) {
     out << absl::StrFormat("{\"stream\":\"%s\",\"exported\":%d}\n", spec.name, rows);
   } else {
@@ -175,7 +181,7 @@ absl::Status JournalTrim(const TrimFlags& flags, Format format, std::ostream& ou
   ASSIGN_OR_RETURN(const Position to, LastOlderThan(journal, spec, age));
   // First what will be gone is somewhere else, whole and durable.
   ASSIGN_OR_RETURN(const std::uint64_t exported,
-                   Export(journal, spec, {.last = Raw(to)}, flags.file));
+                   Export(*store, spec, {.last = Raw(to)}, flags.file));
   engine::Compactor compactor(journal, {.retentions = {}});
   engine::CompactionReport report;
   if (exported > 0) {

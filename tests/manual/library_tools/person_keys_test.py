@@ -32,6 +32,13 @@ class PersonKeysTest(StoreCase):
                 self.assertEqual([(row["stream"], row["key"]) for row in lines(printed)
                                   if row.get("withheld")], [("keys", "ann")])
 
+    def test_export_withholds_a_key(self):
+        for number, store in enumerate(self.empty_stores()):
+            key, file = seal(store, "ann"), self.folder / f"export{number}"
+            output("halo", "journal", "export", *store.flags, "--stream=keys", "--file", file)
+            self.assertNotIn(key, file.read_text())
+            self.assertEqual([row["withheld"] for row in lines(file.read_text())], [True])
+
     def test_followers_withhold_the_keys_of_a_table_that_appears(self):
         for number, store in enumerate(self.empty_stores()):
             target = Database(self.socket, self.folder / f"to{number}")
