@@ -13,6 +13,7 @@
 #include "api/cli/core/report.h"
 #include "api/cli/core/terminal.h"
 #include "api/cli/store/commands.h"
+#include "api/cli/store/inheritance.h"
 #include "api/cli/store/print.h"
 #include "api/cli/store/store_layout.h"
 #include "api/common/json_path.h"
@@ -77,6 +78,7 @@ absl::Status PrintStoreId(const StoreIdFlags& flags, Format format, std::ostream
 absl::Status ConfirmDetach(const std::string& id) {
   return AskToConfirm("The store has " + (id.empty() ? "no id" : "the id " + id) +
                       ". With a new id, the servers and the mirror that know it refuse it.\n"
+                      "A server's store also loses its service tokens and devices for good.\n"
                       "Is it a copy that you want to detach?");
 }
 
@@ -172,9 +174,7 @@ absl::Status DetachServerStore(engine::Engine& engine, const engine::Proposal& p
   // A mirror without a store id knows its store only by this key. It goes first, so that no crash
   // leaves it in a detached store.
   RETURN_IF_ERROR(engine.key_value().Delete(kCursorKeyRow, StoreCallDeadline()));
-  RETURN_IF_ERROR(Commit(
-      store->committer(), [&](const engine::DecideContext&) { return proposal; },
-      StoreCallDeadline()));
+  RETURN_IF_ERROR(DetachWithoutInheritance(*store, proposal, [&] { return replicas.Check(); }));
   // The copy is a store of its own now, so no restore waits for a confirmation.
   ASSIGN_OR_RETURN(const recovery::Whereabouts found, recovery::ReadWhereabouts(engine));
   return recovery::RecordLocation(engine, found.location);

@@ -78,7 +78,7 @@ absl::StatusOr<Writes> NoticesOfRequestRows(const NoticeRound& round,
 }  // namespace
 
 engine::DocumentId NoticeRound::StateId(const std::string& name) const {
-  return {"notice-state", channel + "/" + name};
+  return {kNoticeStateKind, channel + "/" + name};
 }
 
 int NoticeRound::RoomFor(const std::string& noun) const {

@@ -20,6 +20,9 @@ class Budgets;
 
 namespace api::controller {
 
+// Documents of this kind say how far a channel has been told.
+inline constexpr char kNoticeStateKind[] = "notice-state";
+
 // A NoticeRound is one look of a channel's leader at the store.
 struct NoticeRound {
   // Returns the id of a document in which this channel keeps its place.
