@@ -13,6 +13,7 @@
 #include "api/main/values.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
+#include "engine/postgres/client/address.h"
 
 namespace api {
 namespace {
@@ -224,6 +225,17 @@ absl::StatusOr<engine::postgres::Options> ReadMirrorDatabase(const Settings& set
   RETURN_IF_ERROR(ReadBool(settings, "database-insecure-tls", options.insecure_tls));
   options.application_name = "halo-mirror";
   return options;
+}
+
+std::string AddressOfDatabase(const engine::postgres::Options& options) {
+  namespace postgres = engine::postgres;
+  const auto servers = postgres::ParseAddress(options.url, /*insecure_tls=*/true, "");
+  std::string address;
+  for (const auto& server : servers.value_or(std::vector<postgres::ServerParams>())) {
+    address += postgres::Describe(server) + " " + postgres::ParamOf(server, "user") + " " +
+               postgres::ParamOf(server, "options") + "\n";
+  }
+  return address;
 }
 
 }  // namespace api

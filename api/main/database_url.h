@@ -18,6 +18,8 @@ absl::StatusOr<bool> HasDatabase(const Settings& settings);
 absl::StatusOr<engine::postgres::Options> ReadDatabase(const Settings& settings);
 // The same, past a pooler where --direct-database-url-file says how.
 absl::StatusOr<engine::postgres::Options> ReadDirectDatabase(const Settings& settings);
+// Returns the hosts and the database, and the role and options that choose the schema.
+std::string AddressOfDatabase(const engine::postgres::Options& options);
 // The options of the database of --mirror-url-file. REQUIRES: that flag is given.
 absl::StatusOr<engine::postgres::Options> ReadMirrorDatabase(const Settings& settings);
 

@@ -1,11 +1,8 @@
 #include "api/replica/cache_folder.h"
 
-#include <cerrno>
 #include <filesystem>
 
-#include <fcntl.h>
-#include <sys/file.h>
-
+#include "api/replica/folder_locks.h"
 #include "engine/base/bytes.h"
 #include "engine/base/logging.h"
 #include "engine/base/sha256.h"
@@ -14,11 +11,18 @@
 namespace api {
 
 CacheFolder TakeCacheFolder(const std::string& directory) {
+  for (const std::string& path : CacheFoldersIn(directory)) {
+    if (!SnapshotFilesIn(path).empty()) {
+      if (absl::StatusOr<engine::Fd> lock = LockFolder(path); lock.ok()) {
+        return {path, *std::move(lock)};
+      }
+    }
+  }
   std::string path = directory;
   for (int next = 2; engine::SnapshotDirectory::Open(path).ok(); ++next) {
-    engine::Fd lock(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (flock(lock.get(), LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) {
-      return {path, std::move(lock)};
+    absl::StatusOr<engine::Fd> lock = LockFolder(path);
+    if (!absl::IsAborted(lock.status())) {
+      return {path, std::move(lock).value_or(engine::Fd())};
     }
     path = directory + "/" + std::to_string(next);
   }

@@ -15,7 +15,7 @@ struct CacheFolder {
 };
 
 // Takes `directory`, or else the first of its subfolders 2, 3 and so on that no process has locked.
-// A folder that cannot be made or locked is returned without a lock.
+// One with snapshots comes first. A folder that cannot be made or locked has no lock.
 CacheFolder TakeCacheFolder(const std::string& directory);
 
 // Makes the store's directory below `home`. Its name comes from the key of the store's cursors,

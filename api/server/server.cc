@@ -11,6 +11,7 @@
 #include "api/http/path_prefix.h"
 #include "api/http/scim_error.h"
 #include "api/policy/watcher.h"
+#include "api/replica/unused_folders.h"
 #include "api/server/core_metrics.h"
 #include "api/server/out_of_memory.h"
 #include "api/server/process_metrics.h"
@@ -148,6 +149,13 @@ absl::Status Server::Serve(engine::Engine& engine) {
   host_.emplace(Host{*store_, *workers_, *dispatcher_, *admission_, *authenticator_, *kinds_,
                      options_.of<MaintenanceCapability>().compaction.lease_ttl,
                      options_.of<ResourcesCapability>().CapFor(options_.identity.tenant)});
+  // It comes before the recovery, so that no list is served without a denial of those folders.
+  if (store.keeping.cache_home && store_->snapshots() != nullptr) {
+    host_->Keep<UnusedFolders>(
+        *store_,
+        UnusedFolders::Options{options_.snapshot_dir, *store.keeping.cache_home,
+                               options_.database_address, store.keeping.main, store.keeping.audit});
+  }
   ASSIGN_OR_RETURN(policy_, InstallCapabilities(options_.capabilities, *host_));
 
   readiness_ = std::make_unique<Readiness>(*store_, options_.readiness);

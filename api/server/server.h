@@ -61,6 +61,8 @@ struct ServerOptions {
   std::function<void(Samples&)> backend_metrics = {};
   // Where snapshots are kept; empty: there are none, and every start reads the whole journal.
   std::string snapshot_dir = {};
+  // Says where the store's database is, without a password; empty if there is none.
+  std::string database_address = {};
   // What the backend adds to /readyz: settings of the store, by name. Must not block.
   BackendFacts backend_facts = {};
   // How long the main listener still takes requests after readiness went away.

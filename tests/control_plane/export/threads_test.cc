@@ -28,7 +28,7 @@ class IdleServerTest : public ExportPlane {
 ON_STORES(IdleServerTest, "Postgres");
 
 // The fixture already gives it a policy, a portal, a registry, a kill key and gateways.
-TEST_P(IdleServerTest, AFullyConfiguredLeaderHasAtMost52Threads) {
+TEST_P(IdleServerTest, AFullyConfiguredLeaderHasAtMost53Threads) {
   const Receiver receiver(tls);
   AddSink("siem", {{"url", receiver.url()}});
   flags["audit-signing-key-file"] = Write("signing.pem", PrivateKeyPem("signing"));
@@ -38,7 +38,7 @@ TEST_P(IdleServerTest, AFullyConfiguredLeaderHasAtMost52Threads) {
   flags["clickhouse-url"] = receiver.url();
   Start();
   ASSERT_TRUE(Eventually([&] { return std::ranges::count(Threads(), "lease-timer") == 4; }));
-  EXPECT_TRUE(Eventually([&] { return Threads().size() <= 52 + kSanitizerThreads; }))
+  EXPECT_TRUE(Eventually([&] { return Threads().size() <= 53 + kSanitizerThreads; }))
       << testing::PrintToString(Threads());
 }
 
