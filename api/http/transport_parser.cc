@@ -7,6 +7,7 @@
 #include <boost/asio/buffer.hpp>
 #include <boost/beast/http/error.hpp>
 
+#include "api/http/process_memory.h"
 #include "engine/base/guard.h"
 
 namespace api {
@@ -160,6 +161,9 @@ std::size_t WireParser::Put(std::string_view bytes) {
 void WireParser::RefuseFor(const ErrorCode& error) {
   if (error == http::error::body_limit) {
     Refuse(Refusal::kPayloadTooLarge, "The request body is too large");
+  } else if (error == http::error::bad_alloc) {
+    Refuse(Refusal::kOverloaded,
+           "The server has too little address space left for this body; nothing was done");
   } else if (error == http::error::header_limit) {
     Refuse(Refusal::kHeadTooLarge, "The trailers are too large");
   } else if (error == http::error::bad_version) {
@@ -234,7 +238,10 @@ void WireParser::CheckHead() {
   }
 }
 
-void WireParser::on_body_init_impl(const Optional<std::uint64_t>& length, ErrorCode&) {
+void WireParser::on_body_init_impl(const Optional<std::uint64_t>& length, ErrorCode& error) {
+  if (!HasAddressSpaceForBody(length.value_or(0))) {
+    error = http::error::bad_alloc;
+  }
   // A promise of many bytes is not worth as much memory before they come.
   constexpr std::uint64_t kReserve = 64 << 10;
   parts_.body.reserve(static_cast<std::size_t>(std::min(length.value_or(0), kReserve)));
@@ -245,10 +252,12 @@ std::size_t WireParser::on_body_impl(StringView body, ErrorCode&) {
   return body.size();
 }
 
-void WireParser::on_chunk_header_impl(std::uint64_t, StringView extensions, ErrorCode& error) {
+void WireParser::on_chunk_header_impl(std::uint64_t size, StringView extensions, ErrorCode& error) {
   // Beast allows a line feed between quotes, where a proxy may see the end of the line.
   if (!GUARD("http.chunk-line-feed", extensions.find('\n') == StringView::npos)) {
     error = http::error::bad_chunk_extension;
+  } else if (!HasAddressSpaceForBody(parts_.body.size() + size)) {
+    error = http::error::bad_alloc;
   }
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "api/common/quoting.h"
+#include "api/http/process_memory.h"
 #include "api/main/database_url.h"
 #include "api/main/flag_rules.h"
 #include "api/main/identity_config.h"
@@ -140,6 +141,7 @@ absl::Status ReadBackend(const Settings& settings, ServeConfig& config) {
   config.backend = Backend::kPostgres;
   config.server.of<RecoveryCapability>().keeping.cache_home = CacheHome();
   ASSIGN_OR_RETURN(config.database, ReadDatabase(settings));
+  config.server.database_address = AddressOfDatabase(config.database);
   ASSIGN_OR_RETURN(config.direct_database, ReadDirectDatabase(settings));
   return absl::OkStatus();
 }
@@ -176,10 +178,11 @@ std::vector<Flag> ServeFlags(ServeConfig& config) {
       {{"max-body", "", "", "BYTES", "the largest request body (8388608)"},
        IntegerIn(transport.max_body, 1, 1 << 30)},
       {{"max-client-memory", "", "", "SIZE",
-        "memory for requests, unread responses and watches, at least 16MiB (192MiB)"},
+        "memory for requests, unread responses and watches, at least 16MiB (192MiB, or 3/8 of a "
+        "lower memory limit)"},
        [&transport](const std::string& text) {
          transport.budget.total = ParseSize(text).value_or(0);
-         return transport.budget.total >= std::size_t{16} << 20
+         return transport.budget.total >= kLeastClientMemory
                     ? absl::OkStatus()
                     : absl::InvalidArgumentError("must be at least 16MiB, such as 500MB or 1GiB");
        }},
@@ -220,6 +223,7 @@ ServeConfig InspectServeConfig(const Settings& settings, Refusals& refusals) {
   ServeConfig config;
   refusals.Add(ReadListeners(settings, config.server));
   config.server.drain_grace = std::chrono::seconds(5);
+  config.server.transport.budget.total = DefaultClientMemory();
   config.server.of<ExportCapability>().variable = std::bind_front(&Settings::Variable, settings);
   for (const Flag& flag : ServeFlags(config)) {
     refusals.Add(ReadWith(settings, flag.setting.flag, flag.set));

@@ -1,0 +1,22 @@
+// How much of the memory that the system gives this process its clients may take
+// (api/http/memory_budget.h). All amounts are bytes. Thread-safe; calls may read /proc and /sys.
+
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+namespace api {
+
+inline constexpr std::size_t kLeastClientMemory = std::size_t{16} << 20;
+
+// Returns the total of a MemoryBudget, lowered to a share of RLIMIT_AS and of the limits of the
+// process' control groups, in version 1 or 2. The system's files are below `root`.
+std::size_t DefaultClientMemory(const std::string& root = "");
+
+// Whether enough of RLIMIT_AS is left now. No budget can tell, because the state and each new
+// thread take far more address space than memory. It is true for the body of any one record.
+bool HasAddressSpaceForBody(std::uint64_t bytes);
+
+}  // namespace api
