@@ -4,6 +4,7 @@
 #include <array>
 
 #include "api/main/unimported.h"
+#include "api/main/values.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/sqlite/backend.h"
@@ -15,6 +16,11 @@ namespace api {
 bool MayMakeStore(const Settings& settings) {
   constexpr std::array kOfOneStore = {"killswitch-key-file", "workload-key-file",
                                       "audit-signing-key-file", "expect-store"};
+  bool requires_store = false;
+  if (!ReadBool(settings, "require-store", requires_store).ok() ||
+      GUARD_AGAINST("start.requires-store", requires_store)) {
+    return false;
+  }
   return std::ranges::none_of(kOfOneStore, [&settings](const char* flag) {
     const auto value = settings.Find(flag);
     return GUARD_AGAINST("start.makes-no-store", value && !value->text.empty());

@@ -44,6 +44,7 @@ constexpr auto kFlags = std::to_array<Setting>({
      FlagEffect::kOnDatabase},
     {"auto-migrate", "", "halo.auto_migrate", "", "apply pending migrations first",
      kServeCommand | kImportCommand, FlagEffect::kOnDatabase},
+    {"require-store", "", "halo.require_store", "", "never make a store, also with --auto-migrate"},
     {"hyperfleet-tables", "", "", "refuse|import|ignore",
      "what an empty store does beside HyperFleet's rows (refuse with --config, else ignore)",
      kServeCommand, FlagEffect::kOnDatabase},

@@ -4,7 +4,6 @@ import base64
 import json
 import sys
 import threading
-import time
 import unittest
 
 from builds import ROOT, released_programs
@@ -34,6 +33,9 @@ class ClusterCase(unittest.TestCase):
 
     def get(self, version, namespace, what):
         return parse(self.api.helm(version, namespace, "get", what, "halo"))
+
+    def succeed(self, job):
+        self.api.call("PATCH", f"{self.api.path(job)}/status", {"status": {"succeeded": 1}})
 
 
 class ChartClusterTest(ClusterCase):
@@ -81,26 +83,48 @@ class ChartClusterTest(ClusterCase):
                           {"metadata": {"annotations": {"helm.sh/resource-policy": "keep"}}})
             self.apply(version, namespace)
 
-    def test_only_an_installation_or_a_move_creates_a_store(self):
-        def deadlines(version, namespace, values):
-            self.apply(version, namespace, values)
-            server = self.get(version, namespace, "manifest")["Deployment/halo-hyperfleet-api"]
-            return server, [int(one["args"][0]) for one in pod_spec(server)["initContainers"]
-                            if "--new-store" in json.dumps(one)]
+    def creating_job(self, version, namespace, values):
+        """Installs or upgrades, and returns the job that creates the store, if there is one."""
+        self.apply(version, namespace, values)
+        found = [one for one in self.get(version, namespace, "manifest").values()
+                 if "--new-store" in json.dumps(one)]
+        self.assertIn([one["kind"] for one in found], ([], ["Job"]))
+        return found[0] if found else None
 
-        for version in HELM_VERSIONS:
-            namespace, before = f"new-{version}", int(time.time())
-            server, [deadline] = deadlines(version, namespace, OPEN)
-            self.assertIn(deadline - 3600, range(before, int(time.time()) + 1))
-            self.assertEqual(deadlines(version, namespace, OPEN)[1], [])
+    def test_only_an_installation_or_a_move_creates_a_store(self):
+        for version, value in zip(HELM_VERSIONS, ("auto", True)):
+            namespace, values = f"new-{version}", OPEN | {"halo": {"newStore": value}}
+            self.assertTrue(self.creating_job(version, namespace, values))
+            # An upgrade may correct the values of an installation that cannot finish.
+            self.succeed(self.creating_job(version, namespace, values))
+            self.assertIsNone(self.creating_job(version, namespace, values))
+            server = self.get(version, namespace, "manifest")["Deployment/halo-hyperfleet-api"]
             self.api.call("DELETE", self.api.path(server))
-            self.assertEqual(deadlines(version, namespace, OPEN)[1], [])
+            self.assertIsNone(self.creating_job(version, namespace, values))
             pinned = OPEN | {"halo": {"expectStore": "0" * 36}}
-            self.assertEqual(deadlines(version, f"pinned-{version}", pinned)[1], [])
-        server, _ = deadlines(3, "new-3", OPEN)
+            self.assertIsNone(self.creating_job(version, f"pinned-{version}", pinned))
+        server = self.get(3, "new-3", "manifest")["Deployment/halo-hyperfleet-api"]
         self.api.call("PATCH", self.api.path(server),
                       {"metadata": {"labels": {"helm.sh/chart": "hyperfleet-api-1.2.0"}}})
-        self.assertEqual(len(deadlines(3, "new-3", OPEN)[1]), 1)
+        self.assertTrue(self.creating_job(3, "new-3", OPEN))
+
+    def test_a_rollback_sets_the_mark_of_its_installation_only(self):
+        def is_marked(job):
+            (mark,) = (one["valueFrom"]["configMapKeyRef"]["name"]
+                       for one in pod_spec(job)["containers"][0]["env"]
+                       if one["name"] == "IS_INSTALLED")
+            return self.api.answers(f"/api/v1/namespaces/{namespace}/configmaps/{mark}")
+
+        for version in HELM_VERSIONS:
+            namespace = f"rollback-{version}"
+            job = self.creating_job(version, namespace, OPEN)
+            self.assertFalse(is_marked(job))
+            self.succeed(job)
+            self.apply(version, namespace, OPEN)
+            self.api.helm(version, namespace, "rollback", "halo", "1")
+            self.assertTrue(is_marked(self.api.stored(job)))
+            self.api.helm(version, namespace, "uninstall", "halo")
+            self.assertFalse(is_marked(self.creating_job(version, namespace, OPEN)))
 
     def test_only_an_installations_job_creates_a_store(self):
         for creates in (True, False):
@@ -134,7 +158,7 @@ class ChartClusterTest(ClusterCase):
 
         self.apply(3, "import")
         server = self.get(3, "import", "manifest")["Deployment/halo-halos-server"]
-        self.assertEqual(first_container(), "new-store")
+        self.assertEqual(first_container(), "git-sync-init")
         self.api.call("PATCH", self.api.path(server),
                       {"metadata": {"labels": {"helm.sh/chart": "halos-0.1.0"}}})
         # The import may have failed, so a second upgrade must not drop it.
@@ -151,15 +175,16 @@ class HelmUpgradeTest(ClusterCase):
         cls.namespace = Namespace(cls.machine)
 
     def release(self, version, namespace, file, tag, around):
-        """Runs the migration job, if there is one, then applies. Returns the stored Deployment."""
-        values = (file, {"halo": {"image": {"tag": tag}}})
-        for thing in render(*values, version=version).values():
-            if thing["kind"] == "Job":
-                Pod(self.machine, thing, around).complete()
-        self.apply(version, namespace, *values)
+        """Applies, and runs the jobs. Returns the stored Deployment."""
+        self.apply(version, namespace, file, {"halo": {"image": {"tag": tag}}})
         objects = {name: self.api.stored(thing)
                    for name, thing in self.get(version, namespace, "manifest").items()}
         around.objects = objects
+        for name, thing in (self.get(version, namespace, "hooks") | objects).items():
+            if thing["kind"] == "Job":
+                Pod(self.machine, thing, around).complete()
+                if name in objects:
+                    self.succeed(thing)
         (deployment,) = (one for one in objects.values() if one["kind"] == "Deployment")
         return deployment
 

@@ -37,12 +37,19 @@ class ChartPodsTest(unittest.TestCase):
                 pod = Pod(self.machine, workload, around)
                 self.addCleanup(pod.close)
                 if kind == "Job":
+                    self.finish_import(pod, objects)
                     pod.complete()
                     continue
                 pod.start()
                 pod.wait_until_ready()
                 pods[pod.main["name"]] = pod
         return pods
+
+    def finish_import(self, job, objects):
+        """The job would try again until the server's pod has imported the files of Halos."""
+        if any(one["name"] == "import-halos" for one in job.spec.get("initContainers", [])):
+            with Pod(self.machine, objects["Deployment/halo-halos-server"], job.around) as server:
+                self.assertEqual(server.launch(server.spec["initContainers"][0]).wait(), 0)
 
     def check_starts(self, file, *more):
         pods = self.start(file, *more)
@@ -148,6 +155,33 @@ class ChartPodsTest(unittest.TestCase):
         self.addCleanup(pod.close)
         self.assertRaisesRegex(AssertionError, "--new-store", pod.start)
 
+    def test_only_the_first_sync_of_argo_cd_creates_a_store(self):
+        def sync(objects, around, *hooks):
+            """Argo CD creates the hooks of these phases, and none that is for `helm test`."""
+            around.objects = {
+                name: one for name, one in objects.items() if one["kind"] != "ConfigMap" or
+                one["metadata"].get("annotations", {}).get("helm.sh/hook") in (None, *hooks)}
+            for thing in objects.values():
+                if thing["kind"] == "Job":
+                    Pod(self.machine, thing, around).complete()
+            (server,) = (one for name, one in objects.items() if name.startswith("Deployment/"))
+            with Pod(self.machine, server, around) as pod:
+                pod.start()
+                pod.wait_until_ready()
+
+        database = {"persistence": {"enabled": False}, "database": {"existingSecret": "db"}}
+        for more in ({"autoMigrate": True}, {"migrateJob": {"enabled": True}}, None):
+            with self.subTest(more):
+                server = database | {"database": database["database"] | more} if more else {}
+                objects = render({"server": server, "networkPolicy": {"enabled": False}},
+                                 flags=INSTALLING)
+                around = self.namespace.empty_database(objects)
+                sync(objects, around)
+                sync(objects, around, "post-install,post-upgrade")
+                with self.assertRaisesRegex(AssertionError, "has no store"):
+                    sync(objects, self.namespace.empty_database(objects),
+                         "post-install,post-upgrade")
+
     def test_the_manuals_authority_vouches_for_the_database(self):
         manual = (ROOT / "docs/operate/kubernetes.md").read_text()
         section = manual.split("## The database's certificate")[1]
@@ -178,6 +212,11 @@ class ChartPodsTest(unittest.TestCase):
             (volume / "killswitch.jsonl").write_text(json.dumps(kill) + "\n")
 
         values = {"halo": {"importHalosData": True, "adminTokens": {"existingSecret": "operators"}}}
+        objects = render(values, flags=INSTALLING)
+        around = self.namespace.empty_database(objects)
+        leave_files(around)
+        job = Pod(self.machine, objects["Job/halo-halos-new-store-1"], around)
+        self.assertRaisesRegex(AssertionError, "has not imported", job.start)
         first = self.start(values, prepare=leave_files)["halo-server"]
         first.terminate()
         second = Pod(self.machine, {"spec": {"template": {"spec": first.spec}}}, first.around)

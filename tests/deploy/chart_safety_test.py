@@ -8,8 +8,8 @@ import subprocess
 import tempfile
 import unittest
 
-from chart_tools import (CHART, HELM_VERSIONS, INSTALLING, OWN_VALUES, WITH_VOLUME, Refused,
-                         pod_spec, render, yaml)
+from chart_tools import (CHART, HELM_VERSIONS, INSTALLING, WITH_VOLUME, Refused, pod_spec, render,
+                         yaml)
 
 HYPERFLEET = f"compat=hyperfleet,{WITH_VOLUME}"
 OPEN = f"{HYPERFLEET},config.server.jwt.enabled=false"
@@ -71,9 +71,10 @@ def config_of(objects):
 
 
 def creators(objects):
-    """The containers that may create a store."""
-    pods = [pod_spec(one) for one in objects.values() if one["kind"] in ("Deployment", "Job")]
-    return [one["name"] for pod in pods for one in pod.get("initContainers", []) + pod["containers"]
+    """The containers that may create a store, each with the kind of its workload."""
+    return [f"{thing['kind']}/{one['name']}" for thing in objects.values()
+            if thing["kind"] in ("Deployment", "Job")
+            for one in pod_spec(thing).get("initContainers", []) + pod_spec(thing)["containers"]
             if "--new-store" in json.dumps(one)]
 
 
@@ -140,34 +141,42 @@ class ChartOwnPostgresTest(unittest.TestCase):
 
 
 class ChartNewStoreTest(unittest.TestCase):
+    MIGRATING = f"compat=halos,{URL},server.database.autoMigrate=true"
+    SIDECAR = "sidecars[0].name=proxy,sidecars[0].image=proxy"
+
     def test_without_a_cluster_only_the_value_creates_a_store(self):
-        sidecar = "sidecars[0].name=proxy,sidecars[0].image=proxy"
-        migrating = f"compat=halos,{URL},server.database.autoMigrate=true"
+        job = ["Job/new-store"]
         for settings, names in [
-                ("compat=halos", ["new-store"]), (OPEN, ["new-store"]), (migrating, ["new-store"]),
-                (f"{URL},server.database.migrateJob.enabled=true", ["migrate"]),
-                (f"{migrating},{sidecar},halo.workloadKey.existingSecret=k", ["new-store"]),
-                (f"{migrating},{sidecar}", []), (URL, []),
-                ("server.persistence.enabled=false", [])]:
+                ("compat=halos", job), (OPEN, job), (self.MIGRATING, job),
+                (f"{URL},server.database.migrateJob.enabled=true", ["Job/migrate"]),
+                (f"{self.MIGRATING},{self.SIDECAR}", job), (URL, []),
+                ("server.persistence.accessModes[0]=ReadWriteOncePod", ["Deployment/new-store"]),
+                (f"halo.expectStore={'a' * 36}", []), ("server.persistence.enabled=false", [])]:
             with self.subTest(settings):
                 self.assertEqual(creators(with_set(settings)), [])
                 self.assertEqual(creators(with_set(settings, *INSTALLING)), names)
 
     def test_a_postgres_without_a_volume_gets_a_store_after_each_start(self):
-        self.assertIn("db-migrate",
+        self.assertIn("Deployment/db-migrate",
                       creators(with_set(f"{OPEN},database.postgresql.persistence.enabled=false")))
 
-    def test_the_import_comes_first(self):
-        objects = render(OWN_VALUES / "halos-all-parts.yaml", {"halo": {"importHalosData": True}},
-                         flags=INSTALLING)
-        containers = pod_spec(objects["Deployment/halo-halos-server"])["initContainers"]
-        self.assertEqual([one["name"] for one in containers[:2]], ["import-halos", "new-store"])
+    def test_the_job_ends_although_it_has_the_servers_sidecars(self):
+        objects = with_set(f"{self.MIGRATING},{self.SIDECAR}", *INSTALLING, "--kube-version=1.29.0")
+        self.assertEqual(pod_spec(objects["Job/halo-halos-new-store-1"])["initContainers"],
+                         [{"name": "proxy", "image": "proxy", "restartPolicy": "Always"}])
 
-    def test_a_pod_that_starts_after_the_deadline_creates_nothing(self):
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        (folder / "halo-server").symlink_to("/bin/echo")
-        for deadline, said in [("", "migrate --new-store --a\n"), ("1", ""),
-                               ("99999999999", "migrate --new-store --a\n")]:
-            self.assertEqual(subprocess.check_output(
-                ["sh", CHART / "scripts/new-store.sh", deadline, "--a"], text=True,
-                env={"PATH": f"{folder}:{os.defpath}"}), said)
+    def test_the_job_follows_the_servers_volume_to_its_node(self):
+        objects = render(flags=INSTALLING)
+        affinity = pod_spec(objects["Job/halo-halos-new-store-1"])["affinity"]["podAffinity"]
+        (term,) = affinity["requiredDuringSchedulingIgnoredDuringExecution"]
+        self.assertEqual(term["labelSelector"],
+                         objects["Deployment/halo-halos-server"]["spec"]["selector"])
+
+    def test_the_job_may_reach_the_charts_postgres(self):
+        objects = with_set(f"{OPEN},networkPolicy.enabled=true", *INSTALLING)
+        pod = objects["Job/halo-hyperfleet-api-new-store-1"]["spec"]["template"]
+        job = {"matchLabels": pod["metadata"]["labels"]}
+        own, server, postgres = (objects[f"NetworkPolicy/halo-hyperfleet-api{name}"]["spec"]
+                                 for name in ("-new-store", "", "-postgresql"))
+        self.assertEqual((own["podSelector"], own["egress"]), (job, server["egress"]))
+        self.assertIn({"podSelector": job}, postgres["ingress"][0]["from"])

@@ -109,6 +109,10 @@ class Pod(contextlib.ExitStack):
         for one in container.get("env", []):
             if secret := one.get("valueFrom", {}).get("secretKeyRef"):
                 variables[one["name"]] = self.around.data("Secret", secret["name"])[secret["key"]]
+            elif mark := one.get("valueFrom", {}).get("configMapKeyRef"):
+                assert mark["optional"]
+                if found := self.around.objects.get(f"ConfigMap/{mark['name']}"):
+                    variables[one["name"]] = found["data"][mark["key"]]
             elif "valueFrom" in one:
                 assert one["valueFrom"]["fieldRef"]["fieldPath"] == "metadata.namespace"
                 variables[one["name"]] = "halo"

@@ -54,8 +54,8 @@ halo:
   # lost writes, and start sooner.
   cache: {sizeLimit: ""}
 
-  # Whether the chart may create a store in an empty database or volume. With auto, only an
-  # installation does. Tools that render without a cluster need true, until the pods are ready.
+  # Whether the first installation creates a store in an empty database or volume. Tools that render
+  # without a cluster, such as Argo CD, need true, which can stay.
   newStore: auto
 
   # Ids as `halo store id` prints them. With the first, a new pod refuses every other store, an empty

@@ -195,5 +195,13 @@ TEST_P(StoreWithoutIdTest, IsRefusedOnceItIsDetached) {
   ExpectRefusal(StoreId());
 }
 
+TEST(RequiredStoreTest, AServerWithoutAKeyMakesNoneIfItIsToldSo) {
+  const auto store = Must(support::TestStore::OnFiles());
+  EXPECT_THAT(support::HaloServer::Start(*store, {"--require-store"}).status().ToString(),
+              HasSubstr("has no store"));
+  Must(Must(support::HaloServer::Start(*store, {"--require-store=false"}))->Stop());
+  Must(support::HaloServer::Start(*store, {"--require-store"}));
+}
+
 }  // namespace
 }  // namespace plane

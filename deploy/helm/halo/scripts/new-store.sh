@@ -1,9 +1,11 @@
 #!/bin/sh
-# usage: new-store.sh DEADLINE FLAG...
-# Creates the store, unless the deadline has passed. It is in Unix seconds, or empty for none.
-# A Deployment keeps this container until its next upgrade, and may lose its store before that.
+# usage: new-store.sh migrate|skip FLAG...
+# Creates the store, unless the release is installed already. Then it does what the first word says.
+# The variables come from the ConfigMaps of new-store.yaml, if those exist.
 set -eu
-if [ -z "$1" ] || [ "$(date +%s)" -le "$1" ]; then
+if [ -z "${IS_INSTALLED:-}" ] || [ -n "${IGNORES_HOOKS:-}" ]; then
   shift
   exec halo-server migrate --new-store "$@"
+elif [ "$1" = migrate ]; then
+  exec halo-server "$@"
 fi

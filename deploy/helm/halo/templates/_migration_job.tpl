@@ -11,7 +11,7 @@
 {{- define "halo.job.flags" -}}
 database-insecure-tls: {{ include "halo.database.isInsecure" . }}
 grant-to: {{ toJson .halo.grantTo }}
-new-store: {{ include "halo.newStore.isAllowed" . }}
+new-store: {{ and (include "halo.seesCluster" .) (include "halo.newStore.isAllowed" .) }}
 {{- if include "halo.job.url" . | fromYaml }}
 database-url-file: /secrets/database-url
 {{- else if .config.existingConfigMap }}

@@ -22,6 +22,8 @@ control: {{ quote $server }}
 schema: {{ print $full "-validation-schema" | quote }}
 shadow: {{ include "halo.shorten" (print $full "-halo-shadow") | quote }}
 migrate: {{ include "halo.shorten" (print $full "-migrate") | quote }}
+installed: {{ print $full "-installed" | quote }}
+ignoresHooks: {{ print $full "-ignores-hooks" | quote }}
 proxy: {{ include "halo.shorten" (print $full "-proxy") | quote }}
 postgres: {{ print $full "-postgresql" | quote }}
 postgresSecret: {{ print $full "-db-secrets" | quote }}

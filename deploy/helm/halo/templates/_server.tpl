@@ -131,6 +131,9 @@ forge-token-file: /secrets/forge-token
 {{- define "halo.server.env" -}}
   {{- $clickhouse := .server.controller.clickhouse -}}
 - {name: HYPERFLEET_CONFIG, value: /etc/hyperfleet/config.yaml}
+{{- if include "halo.newStore.forbidsServer" . }}
+- {name: HYPERFLEET_HALO_REQUIRE_STORE, value: "true"}
+{{- end }}
 {{- with .partsSecret }}{{ include "halo.database.envWithFiles" . }}{{ end }}
 {{- if and .server.controller.enabled $clickhouse.existingSecret $clickhouse.userKey }}
 {{ include "halo.secretVariable" (list "HALO_CLICKHOUSE_USER" $clickhouse.existingSecret $clickhouse.userKey) }}
@@ -167,6 +170,16 @@ forge-token-file: /secrets/forge-token
 - {name: OTEL_RESOURCE_ATTRIBUTES, value: k8s.namespace.name=$(K8S_NAMESPACE)}
 {{- end -}}
 
+{{/* (list SETTINGS FLAG...) */}}
+{{- define "halo.server.importContainer" -}}
+  {{- $h := first . -}}
+{{ include "halo.container" (list $h "import-halos" $h.halo.image $h.server.resources) }}
+  {{- include "halo.script" (concat (list $h "import.sh" "/data" "/data/halo") (rest .)) | nindent 2 }}
+  volumeMounts:
+    - {name: data, mountPath: /data}
+    - {name: tmp, mountPath: /tmp}
+{{- end -}}
+
 {{- define "halo.server.initContainers" -}}
 {{- with .server.nativeSidecars }}
 {{ toYaml . }}
@@ -175,14 +188,10 @@ forge-token-file: /secrets/forge-token
 {{ include "halo.pooler.container" . }}
 {{- end }}
 {{- if .importsHalos }}
-{{ include "halo.container" (list . "import-halos" .halo.image .server.resources) }}
-  {{- include "halo.script" (list . "import.sh" "/data" "/data/halo") | nindent 2 }}
-  volumeMounts:
-    - {name: data, mountPath: /data}
-    - {name: tmp, mountPath: /tmp}
+{{ include "halo.server.importContainer" (list .) }}
 {{- end }}
-{{- if include "halo.newStore.isInPod" . }}
-{{ include "halo.newStore.container" . }}
+{{- if eq (include "halo.newStore.creator" .) "pod" }}
+{{ include "halo.newStore.container" (list . .names.installed) }}
 {{- end }}
 {{- if and .migratesInPod .database.postgresql.enabled }}
   {{- /* The image has no other client. A migration may run twice, and this one waits for 10 minutes. */}}

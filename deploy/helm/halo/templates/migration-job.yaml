@@ -25,11 +25,20 @@ spec:
       {{- end }}
       containers:
         {{- include "halo.container" (list $h "migrate" $h.halo.image $h.server.resources) | nindent 8 }}
+          {{- $env := "" }}
+          {{- if and (include "halo.newStore.isAllowed" $h) (not (include "halo.seesCluster" $h)) }}
+          {{- $env = include "halo.newStore.env" (list $h $h.names.installed) }}
+          {{- include "halo.script" (list $h "new-store.sh" "migrate") | nindent 10 }}
+          {{- else }}
           args:
             - migrate
+          {{- end }}
             {{- include "halo.arguments" (list (include "halo.job.flags" $h) list) | trim | nindent 12 }}
           {{- if not (include "halo.job.url" $h | fromYaml) }}
-          env: {{- include "halo.database.env" $h.partsSecret | trim | nindent 12 }}
+          {{- $env = print $env (include "halo.database.env" $h.partsSecret) }}
+          {{- end }}
+          {{- with $env }}
+          env: {{- trim . | nindent 12 }}
           {{- end }}
           volumeMounts: {{- toYaml $storage.mounts | nindent 12 }}
       volumes: {{- toYaml $storage.volumes | nindent 8 }}
