@@ -155,6 +155,15 @@ void WaitForWriters(pqxx::transaction_base& work, const std::string& schema) {
   SetLocal(work, "lock_timeout", timeout);
 }
 
+// The caller must have checked that the database has all of `migrations`.
+void InstallRoutines(pqxx::transaction_base& work, const std::vector<Migration>& migrations) {
+  for (const Migration& migration : migrations) {
+    for (const Routine& routine : migration.routines) {
+      work.exec(routine.sql);
+    }
+  }
+}
+
 absl::Status ApplyPending(pqxx::transaction_base& work, const std::string& schema,
                           const std::vector<Migration>& migrations,
                           std::vector<std::string>& names) {
@@ -186,7 +195,11 @@ absl::Status ApplyPending(pqxx::transaction_base& work, const std::string& schem
     names.push_back(migration.name);
   }
   ASSIGN_OR_RETURN(applied, ReadApplied(work, schema));
-  return CheckApplied(migrations, applied);
+  RETURN_IF_ERROR(CheckApplied(migrations, applied));
+  if (!names.empty() && applied.size() == migrations.size()) {
+    InstallRoutines(work, migrations);
+  }
+  return absl::OkStatus();
 }
 
 struct Run {

@@ -136,34 +136,43 @@ absl::StatusOr<int> MinBinarySchema(const MigrationSource& source, int version) 
   return Refuse(source.name, "the line `-- min-binary-schema: N` is missing");
 }
 
-// A mutant takes a check out of the routines' text. Other builds return the text as it is.
-std::string WithGuards(std::string sql) {
+// A mutant takes a check out of one file's text. Other builds return the text as it is.
+std::string WithGuards(const MigrationSource& source) {
+  std::string sql(source.text);
   const auto take_out = [&sql](bool is_removed, std::string_view check, std::string_view instead) {
     if (const std::size_t at = is_removed ? sql.find(check) : sql.npos; at != sql.npos) {
       sql.replace(at, check.size(), instead);
     }
   };
-  take_out(GUARD("postgres.guess-tails", false), "is_done := is_expected and", "is_done :=");
-  take_out(GUARD("postgres.guess-server", false), "::integer <> journal", " is null");
-  take_out(GUARD("postgres.guess-isolation", false), "'read committed') then",
-           "'repeatable read') then");
-  take_out(GUARD("postgres.guess-not-early", false), "between not_before and expires;",
-           "<= expires;");
-  take_out(GUARD("postgres.guess-inserted", false), "inserted >= new_rows", "true");
-  take_out(GUARD("postgres.quiet-snapshot", false),
-           "is_quiet := ", "is_quiet := quiet_snapshot <> '' or ");
-  take_out(GUARD("postgres.quiet-session", false), "pg_backend_pid(), ' ', ", "");
-  take_out(GUARD("postgres.barrier", false), "if is_refused then", "if false then");
-  take_out(GUARD("postgres.refuses-oldest", false), "= 6 where version = 6;", "= 2 where false;");
-  take_out(GUARD("postgres.catch-up-locks", false) && sql.find("is_quiet") != sql.npos,
-           "replace function halo_catch_up(", "replace function halo_unused(");
-  take_out(GUARD("postgres.catch-up-files", false), "if 2 > (", "if 0 > (");
-  take_out(GUARD("postgres.lock-routine", false),
-           "pg_advisory_xact_lock(locked_journal::integer, 0)", "0");
-  take_out(GUARD("postgres.tails-lock", false), "volatile as $$\nbegin\n  server_start",
-           "stable as $$\nbegin\n  server_start");
-  take_out(GUARD("postgres.no-statistics", false), "set statistics 0", "set statistics -1");
-  take_out(GUARD("postgres.statistics-removed", false), "continue when", "continue when true or");
+  if (source.name == "halo_append.sql") {
+    take_out(GUARD("postgres.guess-tails", false), "is_done := is_expected and", "is_done :=");
+    take_out(GUARD("postgres.guess-server", false), "::integer <> journal", " is null");
+    take_out(GUARD("postgres.guess-isolation", false), "'read committed') then",
+             "'repeatable read') then");
+    take_out(GUARD("postgres.guess-not-early", false), "between not_before and expires;",
+             "<= expires;");
+    take_out(GUARD("postgres.guess-inserted", false), "inserted >= new_rows", "true");
+  } else if (source.name == "halo_catch_up.sql") {
+    take_out(GUARD("postgres.quiet-snapshot", false),
+             "is_quiet := ", "is_quiet := quiet_snapshot <> '' or ");
+    take_out(GUARD("postgres.quiet-session", false), "pg_backend_pid(), ' ', ", "");
+    const bool is_unlocked = GUARD("postgres.catch-up-locks", false);
+    take_out(is_unlocked, "plpgsql volatile", "plpgsql stable");
+    take_out(is_unlocked, "lock table halo_journal in access share mode;", "");
+    take_out(GUARD("postgres.catch-up-files", false), "if 2 > (", "if 0 > (");
+  } else if (source.name == "halo_lock.sql") {
+    take_out(GUARD("postgres.lock-routine", false),
+             "pg_advisory_xact_lock(locked_journal::integer, 0)", "0");
+  } else if (source.name == "halo_refuse_older.sql") {
+    take_out(GUARD("postgres.barrier", false), "if is_refused then", "if false then");
+  } else if (source.name == "halo_tails.sql") {
+    take_out(GUARD("postgres.tails-lock", false), "plpgsql volatile", "plpgsql stable");
+  } else if (source.name == "0006_upgrades.sql") {
+    take_out(GUARD("postgres.no-statistics", false), "set statistics 0", "set statistics -1");
+    take_out(GUARD("postgres.statistics-removed", false), "continue when", "continue when true or");
+  } else if (source.name == "0008_barriers.sql") {
+    take_out(GUARD("postgres.refuses-oldest", false), "= 6 where version = 6;", "= 2 where false;");
+  }
   return sql;
 }
 
@@ -178,8 +187,7 @@ absl::StatusOr<Migration> ParseMigration(const MigrationSource& source, int vers
   }
   ASSIGN_OR_RETURN(const int min_binary_schema, MinBinarySchema(source, version));
   RETURN_IF_ERROR(CheckStatements(source));
-  return Migration{version, std::string(name), min_binary_schema,
-                   WithGuards(std::string(source.text))};
+  return Migration{version, std::string(name), min_binary_schema, WithGuards(source)};
 }
 
 }  // namespace
@@ -197,11 +205,17 @@ absl::StatusOr<std::vector<Migration>> ParseMigrations(std::span<const Migration
 const std::vector<Migration>& EmbeddedMigrations() {
   static const std::vector<Migration>& migrations = *[] {
     std::vector<MigrationSource> sources;
+    std::vector<Routine> routines;
     for (const auto& [name, text] : engine::migrations::kEmbeddedFiles) {
-      sources.push_back({name, text});
+      if (name.starts_with("halo_")) {
+        routines.push_back({std::string(name.substr(0, name.find('.'))), WithGuards({name, text})});
+      } else {
+        sources.push_back({name, text});
+      }
     }
     absl::StatusOr<std::vector<Migration>> parsed = ParseMigrations(sources);
     ENGINE_CHECK(parsed.ok());
+    parsed->back().routines = std::move(routines);
     return new std::vector(*std::move(parsed));
   }();
   return migrations;

@@ -19,11 +19,19 @@ struct MigrationSource {
   std::string_view text;
 };
 
+// A file of migrations/routines/.
+struct Routine {
+  std::string name;  // It is that of the function or procedure.
+  std::string sql;
+};
+
 struct Migration {
   int version = 0;
   std::string name;
   int min_binary_schema = 0;  // The least schema a binary must know to work with it applied.
   std::string sql;
+  // The newest migration that is built in has the current version of every routine.
+  std::vector<Routine> routines = {};
 };
 
 // Fails with kInvalidArgument, naming the file, when

@@ -152,7 +152,8 @@ TEST_F(PlacedCopyTest, ADumpOfThePrecedingReleaseReplacesThemAndMigratesAgain) {
   ASSERT_OK(support::RunToSuccess(
       {.argv = {"bash", "-eo", "pipefail", "-c", kRestore, HALO_SOURCE_ROOT, old, source.url}},
       support::Soon()));
-  EXPECT_THAT(postgres::Migrate(source).value(), ElementsAre("0008_barriers.sql"));
+  EXPECT_THAT(postgres::Migrate(source).value(),
+              ElementsAre("0008_barriers.sql", "0009_readers.sql"));
   const auto value = [this](const char* sql) { return support::SqlValue(source.url, sql).value(); };
   EXPECT_EQ(value("select count(*) from halo_durable full join halo_calls using (call_id)"), "0");
 

@@ -25,6 +25,9 @@ std::string SchemaSql(const std::string& role) {
                           "min_binary_schema) values (%d, '%s', %d);",
                           migration.sql, migration.version, migration.name,
                           migration.min_binary_schema);
+    for (const engine::postgres::Routine& routine : migration.routines) {
+      sql += routine.sql;
+    }
   }
   return sql;
 }

@@ -1,6 +1,8 @@
 #include "engine/postgres/migrate.h"
 
+#include <algorithm>
 #include <atomic>
+#include <utility>
 
 #include <gmock/gmock.h>
 
@@ -36,7 +38,7 @@ TEST_F(MigrateTest, AppliesWhatIsPendingAndThenNothing) {
   ASSERT_OK_AND_ASSIGN(const auto first, Migrate(OptionsFor(url_)));
   EXPECT_THAT(first, ElementsAre("0001_init.sql", "0002_coordination.sql", "0003_budgets.sql",
                                  "0004_shadow.sql", "0005_routines.sql", "0006_upgrades.sql",
-                                 "0007_short_turns.sql", "0008_barriers.sql"));
+                                 "0007_short_turns.sql", "0008_barriers.sql", "0009_readers.sql"));
   ASSERT_OK_AND_ASSIGN(const auto again, Migrate(OptionsFor(url_)));
   EXPECT_THAT(again, IsEmpty());
   EXPECT_OK(TryOpen());
@@ -190,11 +192,38 @@ TEST_F(MigrateTest, ASchemaAheadIsRefusedUnlessItAcceptsUs) {
   ASSERT_OK_AND_ASSIGN(const auto names, MigrateTo(migrations, OptionsFor(url_), ""));
   EXPECT_THAT(names, ElementsAre("0001_init.sql", "0002_coordination.sql", "0003_budgets.sql",
                                  "0004_shadow.sql", "0005_routines.sql", "0006_upgrades.sql",
-                                 "0007_short_turns.sql", "0008_barriers.sql", "more.sql"));
+                                 "0007_short_turns.sql", "0008_barriers.sql", "0009_readers.sql",
+                                 "more.sql"));
   EXPECT_OK(TryOpen());
   ASSERT_OK(Sql(url_, "update halo_schema_migrations set min_binary_schema = " +
                           std::to_string(next) + " where version = " + std::to_string(next)));
   EXPECT_THAT(TryOpen(), StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("ahead")));
+}
+
+TEST_F(MigrateTest, TheRoutinesComeFromTheirFilesButNeverReplaceThoseOfANewerSchema) {
+  std::vector<Migration> newer = EmbeddedMigrations();
+  newer.push_back({static_cast<int>(newer.size()) + 1, "more.sql", 1, "select"});
+  newer.back().routines = std::exchange(newer[newer.size() - 2].routines, {});
+  std::string& sql = std::ranges::find(newer.back().routines, "halo_mark", &Routine::name)->sql;
+  sql.insert(sql.find("begin"), "-- newer\n");
+  const auto newer_routines = [this] {
+    return SqlValue(url_, "select count(*) from pg_proc where prosrc ~ '-- newer'").value();
+  };
+  ASSERT_OK(Migrate(OptionsFor(url_)));
+  ASSERT_OK(MigrateTo(newer, OptionsFor(url_), ""));
+  EXPECT_EQ(newer_routines(), "1");
+  ASSERT_OK(Migrate(OptionsFor(url_)));
+  EXPECT_EQ(newer_routines(), "1");
+}
+
+TEST_F(MigrateTest, EveryRoutineHasAFile) {
+  ASSERT_OK(Migrate(OptionsFor(url_)));
+  support::Rows files;
+  for (const Routine& routine : EmbeddedMigrations().back().routines) {
+    files.push_back({routine.name});
+  }
+  EXPECT_THAT(Sql(url_, "select proname from pg_proc where proname ~ '^halo_'").value(),
+              testing::UnorderedElementsAreArray(files));
 }
 
 TEST_F(MigrateTest, AnotherHistoryIsRefused) {
@@ -211,7 +240,7 @@ TEST_F(MigrateTest, TheServingRoleGetsRowsAndNothingElse) {
   EXPECT_OK(Open(conformance::Streams(), OptionsFor(app)));
   for (const char* sql :
        {"create table t (a int)", "update halo_journal set tx = 1", "delete from halo_epoch",
-        "truncate halo_journal", "insert into halo_schema_migrations values (9, 'x', 1)",
+        "truncate halo_journal", "insert into halo_schema_migrations values (99, 'x', 1)",
         "alter table halo_journal add column c int", "drop table halo_journal"}) {
     EXPECT_THAT(Sql(app, sql), StatusIs(absl::StatusCode::kInternal)) << sql;
   }

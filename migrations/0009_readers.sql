@@ -1,0 +1,7 @@
+-- From this migration on, the routines come from the folder `routines`. It changes no record.
+--
+-- It may run again over its own objects, which `pg_restore --clean` of an older dump leaves behind.
+--
+-- Needs: a binary of schema 7 or newer.
+-- Locks: none on existing tables.
+-- min-binary-schema: 7
