@@ -5,15 +5,11 @@ create or replace function halo_refuse_older() returns trigger language plpgsql 
 declare
   is_refused boolean;
 begin
-  if current_setting('halo.feature_level', true) = '3' then
-    execute format('select min_binary_schema >= 8 from %I.halo_schema_migrations where version = 8',
-      tg_table_schema) into is_refused;
-  else
-    -- Every release appends under the journal's lock. A restore or a subscription does not.
-    is_refused := tg_op = 'UPDATE' or tg_op = 'INSERT' and exists (
+  -- Every release appends under the journal's lock. A restore or a subscription does not.
+  is_refused := current_setting('halo.feature_level', true) = '3'
+    or tg_op = 'INSERT' and exists (
       select from pg_locks l
       where l.pid = pg_backend_pid() and l.locktype = 'advisory' and l.classid = tg_relid);
-  end if;
   if is_refused then
     -- After this code an older release knows that it wrote nothing, and closes the connection.
     raise read_only_sql_transaction using message =

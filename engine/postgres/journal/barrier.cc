@@ -13,7 +13,7 @@ namespace engine::postgres::inline libhalo {
 
 absl::StatusOr<bool> RaiseBarrierOn(const Source& source, const Result& applied) {
   const auto is_raised = [](const AppliedMigration& migration) {
-    return migration.min_binary_schema >= kBarrierSchema;
+    return migration.version == kBarrierSchema && migration.min_binary_schema >= kBarrierSchema;
   };
   if (std::ranges::any_of(AppliedIn(applied), is_raised)) {
     return false;

@@ -23,10 +23,9 @@ enum BeatColumn {
 };
 
 const Statement& kWriteBeatSql = *new Statement{"", R"sql(insert into halo_beats (at, replica,
-  feature_level, streams, positions, fold_versions, state_digests,
-  history_digests, version, host, leases, ordinal)
-values (clock_timestamp(), $1::text, $2::int4, $3::int4[], $4::int8[], $5::int4[], $6::int8[],
-  $7::int8[], $8::text, $9::text, $10::text[], $11::int8)
+  streams, positions, fold_versions, state_digests, history_digests, version, host, leases, ordinal)
+values (clock_timestamp(), $1::text, $2::int4[], $3::int8[], $4::int4[], $5::int8[],
+  $6::int8[], $7::text, $8::text, $9::text[], $10::int8)
 returning at, transaction_timestamp())sql"};
 
 // The newest heartbeat has swept what was a minute older than itself, so this one begins $1
@@ -98,7 +97,7 @@ Step WriteBeat(const Replica& self) {
     leases.AddBytes(lease);
   }
   Params params;
-  params.Text(self.name).Int32(kStoredFeatureLevel).Array(std::move(streams));
+  params.Text(self.name).Array(std::move(streams));
   params.Array(std::move(positions)).Array(std::move(folds)).Array(std::move(states));
   params.Array(std::move(histories)).Text(AsPrintableAscii(self.version));
   params.Text(AsPrintableAscii(self.host)).Array(std::move(leases));

@@ -170,8 +170,6 @@ std::string WithGuards(const MigrationSource& source) {
   } else if (source.name == "0006_upgrades.sql") {
     take_out(GUARD("postgres.no-statistics", false), "set statistics 0", "set statistics -1");
     take_out(GUARD("postgres.statistics-removed", false), "continue when", "continue when true or");
-  } else if (source.name == "0008_barriers.sql") {
-    take_out(GUARD("postgres.refuses-oldest", false), "= 6 where version = 6;", "= 2 where false;");
   }
   return sql;
 }

@@ -18,8 +18,7 @@ inline constexpr std::pair<const char*, const char*> kRights[] = {
     {"select, insert, update, delete", "halo_durable"},
     {"select, insert, update, delete", "halo_calls"},
     {"select, insert", "halo_epoch"},
-    {"select, insert, update, delete", "halo_heartbeat"},  // 0.6.0 needs it during a roll.
-    {"select, insert, update, delete", "halo_beats"},      // Locking a row needs `update`.
+    {"select, insert, update, delete", "halo_beats"},  // Locking a row needs `update`.
     {"select, insert, update, delete", "halo_budget_buckets"},
     {"select, insert, update, delete", "halo_budget_batches"},
     {"select, insert, update, delete", "halo_budget_reservations"},

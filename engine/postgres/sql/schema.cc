@@ -75,21 +75,12 @@ std::string SearchPathText(const Connection& connection, pqxx::transaction_base&
              : work.exec("show search_path")[0][0].as<std::string>();
 }
 
-absl::Status MissingMigrationError(const Migration& missing,
-                                   const std::vector<AppliedMigration>& applied) {
-  constexpr int kSchemaOfRelease040 = 5;
-  const auto admits_old_release = [](const AppliedMigration& migration) {
-    return migration.min_binary_schema <= kSchemaOfRelease040;
-  };
-  const bool ends_way_back = !applied.empty() && std::ranges::all_of(applied, admits_old_release);
+absl::Status MissingMigrationError(const Migration& missing) {
   return WithReason(
       Reason::kUnmigrated,
       absl::FailedPreconditionError(absl::StrFormat(
-          "the database schema is behind: %s is missing; run %s as the owner of the tables%s",
-          missing.name, CuresOfProgram().migrate,
-          ends_way_back ? "; that locks 0.4.0 and older out for good, so first stop any such "
-                          "release and take a backup"
-                        : "")));
+          "the database schema is behind: %s is missing; run %s as the owner of the tables",
+          missing.name, CuresOfProgram().migrate)));
 }
 
 }  // namespace
@@ -181,7 +172,7 @@ absl::Status CheckApplied(const std::vector<Migration>& known,
   for (const Migration& migration : known) {
     const auto found = std::ranges::find(applied, migration.version, &AppliedMigration::version);
     if (found == applied.end()) {
-      return MissingMigrationError(migration, applied);
+      return MissingMigrationError(migration);
     }
     if (found->name != migration.name) {
       return absl::FailedPreconditionError(

@@ -263,7 +263,8 @@ TEST_P(HeldDatabaseTest, AStoreOfAnOlderReleaseStartsAsBeforeButItsDumpIsHeld) {
   const auto migrate = [this](const std::string& url) {
     Must(support::Sql(url,
                       "delete from halo_kv where key = 'recovery/location';"
-                      "delete from halo_schema_migrations where version = 8"));
+                      "create table halo_heartbeat ();"
+                      "delete from halo_schema_migrations where version >= 8"));
     Run({support::Program("halo-server"), "migrate", "--database-url-file", Write("owner", url)});
   };
   ASSERT_NO_FATAL_FAILURE(BackUpAndKill());

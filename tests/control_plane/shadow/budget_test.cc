@@ -85,7 +85,7 @@ TEST_P(ShadowDatabaseTest, KC25NothingIsSentWhileTheDatabaseIsAway) {
 }
 
 TEST_P(ShadowDatabaseTest, RefusesAnUnmigratedDatabaseUnlessItMayMigrate) {
-  Query("delete from halo_schema_migrations where version = 8");
+  Query("delete from halo_schema_migrations where version = 9");
   EXPECT_THAT(Shell("halo-shadow -pair-key-file key"),
               HasSubstr("is missing; run `halo-server migrate`"));
   Write("database", store->owner_url());

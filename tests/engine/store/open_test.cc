@@ -46,12 +46,14 @@ TEST_F(LibraryOpenTest, RefusesInvalidArgumentsAndCreatesNothing) {
 TEST_F(LibraryOpenTest, RaisesTheBarrierOnlyInAStoreThatItOpens) {
   const std::string url = support::SharedCluster().CreateDatabase("barrier").value();
   const auto needed_schema = [&url] {
-    return support::SqlValue(url, "select max(min_binary_schema) from halo_schema_migrations");
+    return support::SqlValue(
+        url, "select min_binary_schema from halo_schema_migrations where version = 8");
   };
   ASSERT_OK(Commit(*Store::Open(url, {kNotes}).value(), {kNotes.Append("note")}));
   EXPECT_EQ(needed_schema().value(), "8");
 
-  ASSERT_OK(support::Sql(url, "delete from halo_schema_migrations where version = 8"));
+  ASSERT_OK(support::Sql(
+      url, "update halo_schema_migrations set min_binary_schema = 7 where version = 8"));
   support::ExpectErrorLogs();
   EXPECT_FALSE(
       Store::Open(url, {kNotes}, {.expect_store = "01234567-89ab-7def-8123-456789abcdef"}).ok());

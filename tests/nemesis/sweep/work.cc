@@ -403,7 +403,7 @@ std::vector<Work> MaintenanceWork() {
   return {{.name = "version barrier",
            .prepare = LiftBarrier,
            .run = raise_barrier,
-           .stored = "select count(*) from halo_schema_migrations where min_binary_schema = 8",
+           .stored = "select min_binary_schema - 7 from halo_schema_migrations where version = 8",
            .is_lasting = false},
           {.name = "compaction",
            .prepare = replace_a_row,

@@ -155,8 +155,10 @@ TEST_F(MigrateTest, EveryEarlierSchemaIsRefusedAndMigratesOverLeftOverObjects) {
   ASSERT_OK(Migrate(OptionsFor(url_)));
   // As after `pg_restore --clean` of a dump of that schema. The oldest release has schema 2.
   for (std::size_t schema = 2; schema < EmbeddedMigrations().size(); ++schema) {
-    ASSERT_OK(
-        Sql(url_, "delete from halo_schema_migrations where version > " + std::to_string(schema)));
+    ASSERT_OK(Sql(url_,
+                  "create table halo_heartbeat ();"
+                  "delete from halo_schema_migrations where version > " +
+                      std::to_string(schema)));
     EXPECT_THAT(TryOpen(), StatusIs(absl::StatusCode::kFailedPrecondition,
                                     HasSubstr(EmbeddedMigrations()[schema].name + " is missing")));
     ASSERT_OK(Migrate(OptionsFor(url_))) << schema;

@@ -50,17 +50,17 @@ TEST_F(PresenceTest, AHostNameOfAnyBytesFailsNoBeat) {
   EXPECT_EQ(pulse->replicas[0].host, "h?'");
 }
 
-TEST_F(PresenceTest, ABeatWritesOnlyHaloBeatsWithTheLevelThatTheLastReleaseExpects) {
-  ASSERT_OK(Beat("a"));
-  EXPECT_EQ(Value("select feature_level from halo_beats"), "3");
-  EXPECT_EQ(Value("select count(*) from halo_heartbeat"), "0");
+// A later migration can then drop the column while this release runs.
+TEST_F(PresenceTest, ABeatNeedsNoFeatureLevel) {
+  Run("alter table halo_beats drop column feature_level");
+  EXPECT_OK(Beat("a"));
 }
 
 TEST_F(PresenceTest, AfterABeatHasMissedAMigrationNoOpenConnectionServes) {
   // The first beat finds out when it connects, and the second on its open connection.
   for (int round = 0; round < 2; ++round) {
     support::AppendOne(journal(), support::kEvents, "", "migrated");
-    Run("delete from halo_schema_migrations where version = 8");
+    Run("delete from halo_schema_migrations where version = 9");
     EXPECT_EQ(ReasonOf(Beat("a").status()), Reason::kUnmigrated);
     EXPECT_EQ(ReasonOf(journal().Begin(Soon()).status()), Reason::kUnmigrated);
     ASSERT_OK(Migrate(OptionsFor(url())));
