@@ -16,7 +16,8 @@ namespace engine::postgres::inline libhalo {
 // long reader or writer keeps is tried again and again, with pauses, and so is a database that
 // went away. Works through a pooler. Returns the names of what it applied, none when there was
 // nothing. A process that ends midway leaves nothing behind. It reports what it applied only once
-// the synchronous standbys have that.
+// the synchronous standbys have that. It also restores each routine that somebody has altered or
+// dropped, unless the schema is newer than this binary's, and logs a warning for it.
 //
 // Tables are made in the first schema of the search path, unless a later one has them already.
 // They belong to the role that the URL's options name, or else to the login or its lasting role.

@@ -56,6 +56,10 @@ void JudgeSettings(const Inspection& found, Findings& findings) {
       {!found.schema_fit.ok() && found.path_fit.ok() && found.missing_rights.empty() &&
            found.row_security.empty(),
        {Grade::kFail, "database", engine::MessageOf(found.schema_fit), migrate}},
+      {!found.altered_routines.empty(),
+       {Grade::kFail, "database",
+        "somebody has altered or dropped the routines " + JoinTexts(found.altered_routines, ", "),
+        "Run `halo-server migrate` as the tables' owner, and ignore a linter's advice on them."}},
       {!found.is_durable,
        {Grade::kFail, "database", "fsync or full_page_writes is off, so a crash can destroy data",
         "Turn both on, in postgresql.conf or in your provider's settings."}},

@@ -3,6 +3,7 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/status_macros.h"
+#include "engine/postgres/admin/altered_routines.h"
 #include "engine/postgres/admin/exposure.h"
 #include "engine/postgres/client/server_facts.h"
 #include "engine/postgres/pool/session.h"
@@ -88,6 +89,12 @@ absl::Status InspectSchema(const Connection& connection, pqxx::nontransaction& w
   }
   ASSIGN_OR_RETURN(const std::vector<AppliedMigration> applied, ReadApplied(work, *schema));
   RETURN_IF_ERROR(CheckApplied(EmbeddedMigrations(), applied));
+  if (applied.size() == EmbeddedMigrations().size()) {
+    for (const Routine& routine :
+         FindAlteredRoutines(work, *schema, EmbeddedMigrations().back().routines)) {
+      found.altered_routines.push_back(routine.name);
+    }
+  }
   const std::string in = work.quote_name(*schema);
   found.can_edit_journal = Exec(work, "select pg_catalog.has_table_privilege($1::text, 'update')",
                                 in + ".halo_journal")[0][0]

@@ -44,6 +44,8 @@ struct Inspection {
 
   // The rest is known only if the schema fits.
   std::vector<std::string> missing_rights;  // For example `insert on halo_journal`.
+  // It stays empty for a newer schema, of which this release cannot judge that.
+  std::vector<std::string> altered_routines;
   bool can_edit_journal = false;
   std::vector<std::string> replicas;  // They sent a heartbeat in the last ten seconds.
 };

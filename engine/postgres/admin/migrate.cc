@@ -18,6 +18,7 @@
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
+#include "engine/postgres/admin/altered_routines.h"
 #include "engine/postgres/admin/exposure.h"
 #include "engine/postgres/admin/grants.h"
 #include "engine/postgres/admin/migrations.h"
@@ -155,15 +156,6 @@ void WaitForWriters(pqxx::transaction_base& work, const std::string& schema) {
   SetLocal(work, "lock_timeout", timeout);
 }
 
-// The caller must have checked that the database has all of `migrations`.
-void InstallRoutines(pqxx::transaction_base& work, const std::vector<Migration>& migrations) {
-  for (const Migration& migration : migrations) {
-    for (const Routine& routine : migration.routines) {
-      work.exec(routine.sql);
-    }
-  }
-}
-
 absl::Status ApplyPending(pqxx::transaction_base& work, const std::string& schema,
                           const std::vector<Migration>& migrations,
                           std::vector<std::string>& names) {
@@ -195,11 +187,7 @@ absl::Status ApplyPending(pqxx::transaction_base& work, const std::string& schem
     names.push_back(migration.name);
   }
   ASSIGN_OR_RETURN(applied, ReadApplied(work, schema));
-  RETURN_IF_ERROR(CheckApplied(migrations, applied));
-  if (!names.empty() && applied.size() == migrations.size()) {
-    InstallRoutines(work, migrations);
-  }
-  return absl::OkStatus();
+  return CheckApplied(migrations, applied);
 }
 
 struct Run {
@@ -213,7 +201,31 @@ struct Run {
   std::vector<std::string> in_doubt = {};
   std::string schema = {};
   std::string cure_of_denial = {};
+  std::vector<std::string> restored_routines = {};
 };
+
+// After a migration it installs all routines, and otherwise those that somebody has altered.
+absl::Status InstallRoutines(pqxx::transaction_base& work, Run& run, bool has_migrated) {
+  run.restored_routines.clear();
+  ASSIGN_OR_RETURN(const auto applied, ReadApplied(work, run.schema));
+  if (GUARD_AGAINST("postgres.newer-routines", applied.size() > run.migrations.size())) {
+    return absl::OkStatus();
+  }
+  const std::vector<Routine>& all = run.migrations.back().routines;
+  for (const Routine& routine : has_migrated ? all : FindAlteredRoutines(work, run.schema, all)) {
+    if (has_migrated) {
+      work.exec(routine.sql);
+    } else if (run.cure_of_denial.empty()) {
+      work.exec(routine.sql);
+      run.restored_routines.push_back(routine.name);
+    } else {
+      // A program that migrates at its start needs no owner's rights while nothing is pending.
+      Log(Severity::kWarning,
+          "cannot restore the altered routine " + routine.name + run.cure_of_denial);
+    }
+  }
+  return absl::OkStatus();
+}
 
 absl::Status CommitMigrations(Connection& connection, pqxx::transaction_base& work, Run& run,
                               std::vector<std::string>& names) {
@@ -258,7 +270,8 @@ absl::Status RunAll(Connection& connection, pqxx::transaction_base& work, Run& r
   SetLocal(work, "search_path", work.quote_name(run.schema) + ", pg_temp");
   const ObjectNames before = ListObjects(work, run.schema);
   RETURN_IF_ERROR(ApplyPending(work, run.schema, run.migrations, names));
-  if (!names.empty()) {
+  RETURN_IF_ERROR(InstallRoutines(work, run, !names.empty()));
+  if (!names.empty() || !run.restored_routines.empty()) {
     ResetRightsOfNewObjects(work, run.schema, before);
   }
   if (!run.grant_to.empty()) {
@@ -298,6 +311,9 @@ absl::StatusOr<MigratedStore> RunPatiently(Run run, const Options& given) {
         [&](pqxx::nontransaction& work) { return RunAll(*connection, work, run, names); });
     if (status.ok()) {
       WarnOfAccess(*connection, run);
+      for (const std::string& routine : run.restored_routines) {
+        Log(Severity::kWarning, "restored a routine that was altered", {{"routine", routine}});
+      }
       return MigratedStore{run.schema, names};
     }
     if (ReasonOf(status) == Reason::kReadOnly) {

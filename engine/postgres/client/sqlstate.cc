@@ -51,6 +51,7 @@ constexpr Entry kEntries[] = {
     {"25006", {StatusCode::kUnavailable, AfterError::kDrop}, Reason::kReadOnly},
     {"25P03", {StatusCode::kUnavailable, AfterError::kDrop}},  // Idle in a transaction too long.
     {"25P04", {StatusCode::kUnavailable, AfterError::kDrop}},
+    {"2D000", {StatusCode::kUnavailable, AfterError::kKeep}},  // A procedure may not commit.
     {"40", {StatusCode::kAborted, AfterError::kKeep}},
     {"40003", {StatusCode::kUnavailable, AfterError::kDrop}},  // Completion unknown.
                                                                // The lock_timeout has passed.
@@ -96,10 +97,11 @@ bool MeansUnsupported(std::string_view sqlstate) {
 }
 
 bool PrecedesCommit(std::string_view sqlstate) {
-  // Data, constraints, a frozen database, conflicts, names and rights, a full disk, limits, locks,
-  // and a trigger's own error. A cancel, a timeout or a lack of memory can strike at any moment.
-  constexpr std::string_view kPrefixes[] = {"22", "23",    "25006", "40001", "40P01", "3F",
-                                            "42", "53100", "54",    "55",    "P0"};
+  // Data, constraints, a frozen database, a procedure that may not commit, conflicts, names and
+  // rights, a full disk, limits, locks, and a trigger's own error. A cancel, a timeout or a lack of
+  // memory can strike at any moment.
+  constexpr std::string_view kPrefixes[] = {"22", "23", "25006", "2D000", "40001", "40P01",
+                                            "3F", "42", "53100", "54",    "55",    "P0"};
   return std::ranges::any_of(kPrefixes, [&](auto prefix) { return sqlstate.starts_with(prefix); });
 }
 
@@ -119,6 +121,10 @@ absl::Status ErrorFor(std::string_view sqlstate, std::string_view what, std::str
                         CuresOfProgram().grant);
   } else if (reason == Reason::kReadOnly) {
     text += "; the store takes no writes";
+  } else if (sqlstate == "2D000") {
+    text += absl::StrFormat(
+        "; a routine was altered with SET or SECURITY DEFINER, so run %s as the tables' owner",
+        CuresOfProgram().migrate);
   } else if (sqlstate == "26000" || sqlstate == "42P05") {
     text += absl::StrFormat("; a pooler in transaction mode causes this, so try %s",
                             CuresOfProgram().transaction_pooler);

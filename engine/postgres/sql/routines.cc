@@ -14,16 +14,21 @@ namespace engine::postgres::inline libhalo {
 namespace {
 
 // $1 schema, $2 the routines' names. They read halo_durable only once a row was placed, so a role
-// without that right would fail long after its start.
+// without that right would fail long after its start. A row has a missing right, or else null and
+// a routine that Postgres can neither inline nor let commit.
 const Statement& kForbiddenRoutinesSql =
-    *new Statement{"", R"sql(select 'execute on ' || p.proname::text
+    *new Statement{"", R"sql(select 'execute on ' || p.proname::text, null::text
 from pg_catalog.pg_proc p join pg_catalog.pg_namespace n on n.oid = p.pronamespace
 where n.nspname = $1::text and p.proname = any($2::text[]::name[])
   and not pg_catalog.has_function_privilege(p.oid, 'execute')
-union all select 'select on halo_durable'
+union all select 'select on halo_durable', null
 from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = c.relnamespace
 where n.nspname = $1::text and c.relname = 'halo_durable'
-  and not pg_catalog.has_table_privilege(c.oid, 'select'))sql"};
+  and not pg_catalog.has_table_privilege(c.oid, 'select')
+union all select null, p.proname::text
+from pg_catalog.pg_proc p join pg_catalog.pg_namespace n on n.oid = p.pronamespace
+where n.nspname = $1::text and p.proname = any($2::text[]::name[])
+  and (p.proconfig is not null or p.prosecdef))sql"};
 
 }  // namespace
 
@@ -35,6 +40,12 @@ Step FindForbiddenRoutines(const Statements& statements) {
 absl::Status CheckMayCallRoutines(const Result& forbidden) {
   if (GUARD("postgres.routines-right", forbidden.rows() == 0)) {
     return absl::OkStatus();
+  }
+  if (forbidden.IsNull(0, 0)) {
+    return absl::FailedPreconditionError(absl::StrFormat(
+        "the routine %s was altered with SET or SECURITY DEFINER, which makes reads slow and "
+        "writes fail; run %s as the owner of the tables",
+        forbidden.Bytes(0, 1), CuresOfProgram().migrate));
   }
   return WithReason(Reason::kForbidden, absl::PermissionDeniedError(absl::StrFormat(
                                             "the role lacks %s; run %s as the owner of the tables",

@@ -10,7 +10,8 @@
 namespace engine::postgres::inline libhalo {
 
 // CheckMayCallRoutines takes the result of this step. It fails with kPermissionDenied and the cure
-// if the role may not execute one of the routines, or read the marks as they do.
+// if the role may not execute one of the routines, or read the marks as they do. It fails with
+// kFailedPrecondition and the cure if one has settings of its own, or runs as its owner.
 Step FindForbiddenRoutines(const Statements& statements);
 absl::Status CheckMayCallRoutines(const Result& forbidden);
 

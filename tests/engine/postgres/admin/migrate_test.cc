@@ -7,6 +7,7 @@
 #include <gmock/gmock.h>
 
 #include "engine/base/thread.h"
+#include "engine/postgres/admin/inspect.h"
 #include "engine/postgres/admin/migrations.h"
 #include "engine/postgres/postgres.h"
 #include "tests/engine/postgres/fixture.h"
@@ -216,6 +217,7 @@ TEST_F(MigrateTest, TheRoutinesComeFromTheirFilesButNeverReplaceThoseOfANewerSch
   EXPECT_EQ(newer_routines(), "1");
   ASSERT_OK(Migrate(OptionsFor(url_)));
   EXPECT_EQ(newer_routines(), "1");
+  EXPECT_THAT(Inspect(OptionsFor(url_)).value().altered_routines, IsEmpty());
 }
 
 TEST_F(MigrateTest, EveryRoutineHasAFile) {

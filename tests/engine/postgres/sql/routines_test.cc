@@ -60,6 +60,62 @@ TEST_F(RoutinesTest, ARoleWithoutExecuteIsRefusedAndToldTheCure) {
   EXPECT_THAT(Inspect(as_role).value().missing_rights, testing::IsEmpty());
 }
 
+TEST_F(RoutinesTest, AlteredOnesAreNamedAndAMigrationRestoresThem) {
+  const auto names_cause = testing::AllOf(testing::HasSubstr("was altered with SET"),
+                                          testing::HasSubstr("postgres::Migrate(options)"));
+  for (const std::string change :
+       {"set search_path = public", "set search_path = ''", "security definer"}) {
+    EXPECT_THAT(Inspect(OptionsFor(url())).value().altered_routines, testing::IsEmpty());
+    const auto running = Open(support::Streams(), OptionsFor(url())).value();
+    Run("do $$ declare r regprocedure; begin"
+        " for r in select oid from pg_proc where proname ~ '^halo_' loop"
+        " execute 'alter routine ' || r || $q$ " +
+        change + "$q$; end loop; end $$");
+    EXPECT_THAT(running->CheckReady(Soon()).ToString(), names_cause) << change;
+    EXPECT_THAT(Open(support::Streams(), OptionsFor(url())).status().ToString(), names_cause);
+    EXPECT_THAT(Inspect(OptionsFor(url())).value().altered_routines,
+                testing::IsSupersetOf({"halo_append", "halo_readable", "halo_refuse_older"}));
+    EXPECT_THAT(Migrate(OptionsFor(url())).value(), testing::IsEmpty());
+    EXPECT_OK(running->CheckReady(Soon()));
+    EXPECT_TRUE(UsesRoutines(url()));
+  }
+}
+
+TEST_F(RoutinesTest, AWriteThroughAnAlteredProcedureFailsWithTheCause) {
+  Options options = OptionsFor(url());
+  options.streak_pause = std::chrono::seconds(20);
+  options.wake_ups = false;
+  const auto store = Open(support::Streams(), options).value();
+  support::AppendOne(store->journal(), support::kEvents, "", "locked");
+  Run("alter routine halo_append set search_path = public");
+  const auto transaction = store->journal().BeginOptimistic();
+  ASSERT_NE(transaction, nullptr);
+  support::RowBuilder rows(transaction->expected());
+  const CommitOutcome outcome =
+      transaction->Commit(rows.Add(support::kEvents, "", "x").rows(), Soon(), [] {});
+  EXPECT_EQ(outcome.kind, CommitOutcome::Kind::kFailed);
+  EXPECT_THAT(outcome.why.ToString(), testing::HasSubstr("was altered with SET"));
+  EXPECT_EQ(Value("select count(*) from halo_journal"), "1");
+}
+
+TEST_F(RoutinesTest, OnlyTheOwnerRestoresThemAndTheServersKeepTheirRights) {
+  const std::string role = Value("select current_database()") + "_server";
+  const Options as_role = OptionsFor(url() + "&user=" + role);
+  Run("create role " + role + " login");
+  ASSERT_OK(Migrate(OptionsFor(url()), role));
+  Run("drop function halo_is_page; alter function halo_readable volatile;"
+      "create or replace function halo_mark() returns bigint language plpgsql stable as"
+      " 'begin return null; end'");
+  EXPECT_OK(Migrate(as_role)) << "nothing is pending";
+  EXPECT_THAT(Inspect(as_role).value().altered_routines,
+              testing::ElementsAre("halo_is_page", "halo_mark", "halo_readable"));
+  ASSERT_OK(Migrate(OptionsFor(url())));
+  EXPECT_THAT(Inspect(as_role).value().altered_routines, testing::IsEmpty());
+  EXPECT_TRUE(UsesRoutines(as_role.url));
+  EXPECT_EQ(Value("select has_function_privilege('public', 'halo_is_page'::regproc, 'execute')"),
+            "f");
+}
+
 // The preceding release calls it alone. This one has usually taken the lock a statement earlier.
 TEST_F(RoutinesTest, TheLockRoutineReadsWhatTheLastHolderCommitted) {
   auto holder = Prepared("first");
