@@ -116,6 +116,7 @@ void JudgeConcerns(const Inspection& found, Findings& findings) {
       findings.all.push_back({grade, area, concern.what, std::move(advice)});
     }
   };
+  add(Grade::kFail, "database", found.lost_constraints);
   add(Grade::kFail, "rights", found.row_security);
   add(Grade::kWarn, "rights", found.other_roles);
   add(Grade::kWarn, "database", found.logged_parameters);

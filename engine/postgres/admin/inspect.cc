@@ -5,6 +5,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/postgres/admin/altered_routines.h"
 #include "engine/postgres/admin/exposure.h"
+#include "engine/postgres/admin/lost_constraints.h"
 #include "engine/postgres/client/server_facts.h"
 #include "engine/postgres/pool/session.h"
 #include "engine/postgres/sql/beat_rows.h"
@@ -94,6 +95,7 @@ absl::Status InspectSchema(const Connection& connection, pqxx::nontransaction& w
          FindAlteredRoutines(work, *schema, EmbeddedMigrations().back().routines)) {
       found.altered_routines.push_back(routine.name);
     }
+    found.lost_constraints = FindLostConstraints(work, *schema);
   }
   const std::string in = work.quote_name(*schema);
   found.can_edit_journal = Exec(work, "select pg_catalog.has_table_privilege($1::text, 'update')",

@@ -44,10 +44,11 @@ struct Inspection {
 
   // The rest is known only if the schema fits.
   std::vector<std::string> missing_rights;  // For example `insert on halo_journal`.
-  // It stays empty for a newer schema, of which this release cannot judge that.
-  std::vector<std::string> altered_routines;
   bool can_edit_journal = false;
   std::vector<std::string> replicas;  // They sent a heartbeat in the last ten seconds.
+  // These two stay empty for a newer schema, which may have changed them.
+  std::vector<std::string> altered_routines;
+  std::vector<Concern> lost_constraints;
 };
 
 // Blocks. Fails if it cannot connect.
