@@ -1,5 +1,6 @@
--- Makes the database refuse releases up to 0.6.0, and removes what only they needed. From this
--- migration on, the routines come from the folder `routines`. It changes no record.
+-- Lets a role read some of the streams. It also makes the database refuse releases up to 0.6.0, and
+-- removes what only they needed. From this migration on, the routines come from the folder
+-- `routines`. It changes no record.
 --
 -- It may run again over its own objects, which `pg_restore --clean` of an older dump leaves behind.
 --
@@ -7,8 +8,18 @@
 -- Locks: keeps heartbeats and then appends out for a moment. It reads no table.
 -- min-binary-schema: 8
 
--- It must not stay without the servers' rights on it, which the doctor of 0.7.0 would miss. Only a
--- user's view can keep it.
+-- It has the role's name, because a restore fails on a regrole that its cluster lacks.
+create table if not exists halo_readers (
+  role_name text collate "C" not null,
+  stream_id integer not null,
+  constraint halo_readers_pkey primary key (role_name, stream_id)
+);
+comment on table halo_readers is 'Which roles may read which streams, through halo_reader_rows.';
+comment on column halo_readers.role_name is 'The role. Its members may read the stream too.';
+comment on column halo_readers.stream_id is 'The stream, a row of halo_streams.';
+
+-- As long as this table exists, the doctor of 0.7.0 demands rights on it, which later releases do
+-- not grant. If a user's view keeps it, the servers keep their rights too.
 do $$
 begin
   drop table if exists halo_heartbeat;

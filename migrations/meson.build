@@ -7,8 +7,9 @@ current_routines = files(
   'routines/halo_append.sql', 'routines/halo_await_mark.sql', 'routines/halo_catch_up.sql',
   'routines/halo_insert.sql', 'routines/halo_is_page.sql', 'routines/halo_last_placed.sql',
   'routines/halo_lock.sql', 'routines/halo_mark.sql', 'routines/halo_mark_last.sql',
-  'routines/halo_place.sql', 'routines/halo_readable.sql', 'routines/halo_refuse_older.sql',
-  'routines/halo_tails.sql')
+  'routines/halo_place.sql', 'routines/halo_readable.sql', 'routines/halo_reader_key_mark.sql',
+  'routines/halo_reader_migrations.sql', 'routines/halo_reader_rows.sql',
+  'routines/halo_reader_streams.sql', 'routines/halo_refuse_older.sql', 'routines/halo_tails.sql')
 embedded_migrations = custom_target('embedded_migrations',
   output: 'embedded_migrations.h',
   input: released_migrations + current_routines,

@@ -247,6 +247,19 @@ int Serve(const Settings& settings, Signals& signals) {
   return 0;
 }
 
+absl::Status ChangeReadingRoles(const MigrateConfig& config) {
+  if (!config.revoke_read_from.empty()) {
+    RETURN_IF_ERROR(engine::postgres::GrantReading(config.database, config.revoke_read_from, {}));
+    std::printf("revoked reading from %s\n", config.revoke_read_from.c_str());
+  }
+  if (!config.grant_read_to.empty()) {
+    RETURN_IF_ERROR(
+        engine::postgres::GrantReading(config.database, config.grant_read_to, config.read_streams));
+    std::printf("granted reading to %s\n", config.grant_read_to.c_str());
+  }
+  return absl::OkStatus();
+}
+
 int RunMigrate(const Settings& settings) {
   const auto config = ReadMigrateConfig(settings);
   if (!config.ok()) {
@@ -271,6 +284,9 @@ int RunMigrate(const Settings& settings) {
   std::printf("the store is in the schema \"%s\"\n", store->schema.c_str());
   if (!config->grant_to.empty()) {
     std::printf("granted to %s\n", config->grant_to.c_str());
+  }
+  if (const absl::Status changed = ChangeReadingRoles(*config); !changed.ok()) {
+    return Fail(changed, kFailure);
   }
   std::printf("database schema at v%d\n", engine::postgres::EmbeddedMigrations().back().version);
   return 0;

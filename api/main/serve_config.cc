@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <sstream>
 #include <system_error>
 #include <utility>
 
@@ -251,7 +252,22 @@ absl::StatusOr<MigrateConfig> ReadMigrateConfig(const Settings& settings) {
   MigrateConfig config;
   ASSIGN_OR_RETURN(const bool postgres, HasDatabase(settings));
   RETURN_IF_ERROR(ReadBool(settings, "new-store", config.new_store));
+  std::string streams;
+  RETURN_IF_ERROR(ReadText(settings, "read-streams", streams));
+  RETURN_IF_ERROR(ReadText(settings, "grant-read-to", config.grant_read_to));
+  RETURN_IF_ERROR(ReadText(settings, "revoke-read-from", config.revoke_read_from));
+  if (config.grant_read_to.empty() != streams.empty()) {
+    return absl::InvalidArgumentError("give --grant-read-to and --read-streams together");
+  }
+  std::istringstream names(streams);
+  for (std::string name; std::getline(names, name, ',');) {
+    config.read_streams.push_back(name);
+  }
   if (!postgres) {
+    if (!config.grant_read_to.empty() || !config.revoke_read_from.empty()) {
+      return absl::InvalidArgumentError(
+          "a reading role needs Postgres, so give --database-url-file");
+    }
     RETURN_IF_ERROR(ReadText(settings, "data-dir", config.data_dir));
     if (config.data_dir.empty()) {
       return absl::InvalidArgumentError("migrate needs --database-url-file or --data-dir");

@@ -45,6 +45,9 @@ struct ServeConfig {
 struct MigrateConfig {
   engine::postgres::Options database;
   std::string grant_to;
+  std::string grant_read_to;
+  std::vector<std::string> read_streams;
+  std::string revoke_read_from;
   bool new_store = false;
   std::string data_dir;  // It is empty if there is a database.
 };

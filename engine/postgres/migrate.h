@@ -41,4 +41,14 @@ absl::StatusOr<std::vector<std::string>> Migrate(const Options& options,
 absl::StatusOr<std::vector<std::string>> MigrateNewStore(const Options& options,
                                                          const std::string& grant_to = "");
 
+// Lets `role` read the streams with these names through the commands of `halo journal`, together
+// with their writes' metadata. The role gets no right to write, or to read anything else. The
+// streams replace those of an earlier call, so a call without streams revokes the right. It first
+// migrates the store, but makes none. Blocks.
+//
+// Fails as Migrate does, and with kInvalidArgument for a stream that the store lacks or that holds
+// persons' keys. Nothing was changed then.
+absl::Status GrantReading(const Options& options, const std::string& role,
+                          const std::vector<std::string>& streams);
+
 }  // namespace engine::postgres::inline libhalo

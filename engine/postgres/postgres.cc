@@ -1,5 +1,6 @@
 #include "engine/postgres/postgres.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <absl/strings/str_format.h>
@@ -11,6 +12,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/postgres/admin/exposure.h"
+#include "engine/postgres/admin/readers.h"
 #include "engine/postgres/client/address.h"
 #include "engine/postgres/journal/append_probe.h"
 #include "engine/postgres/journal/budgets.h"
@@ -26,6 +28,7 @@
 #include "engine/postgres/pool/session.h"
 #include "engine/postgres/sql/ask.h"
 #include "engine/postgres/sql/migration_file.h"
+#include "engine/postgres/sql/reading.h"
 #include "engine/postgres/sql/routines.h"
 #include "engine/postgres/sql/rows.h"
 #include "engine/postgres/sql/schema.h"
@@ -46,19 +49,28 @@ Options PoolOptions(Options options, bool listens) {
   return options;
 }
 
+// What the first connection has found.
+struct FoundStore {
+  std::string schema;
+  Catalogue catalogue;
+  Access access = Access::kServing;
+  bool is_partial = false;
+};
+
 class PostgresEngine final : public Engine {
  public:
   // Leases go by `direct`, and so does the listener if there is one.
-  PostgresEngine(Catalogue catalogue, const Options& options, Connector connector, Connector direct,
-                 const std::string& schema, bool listens, std::shared_ptr<Shutdown> shutdown)
-      : catalogue_(catalogue),
+  PostgresEngine(const FoundStore& found, const Options& options, Connector connector,
+                 Connector direct, bool listens, std::shared_ptr<Shutdown> shutdown)
+      : catalogue_(found.catalogue),
+        is_partial_(found.is_partial),
         shutdown_(std::move(shutdown)),
         stats_(options.stats),
         listens_(listens),
         request_timeout_(options.request_timeout),
         connector_(std::move(connector)),
         direct_(std::move(direct)),
-        statements_(schema),
+        statements_(StatementsFor(found.schema, found.access)),
         pool_(
             PoolOptions(options, listens),
             [this](Lane lane, Deadline deadline) {
@@ -71,8 +83,8 @@ class PostgresEngine final : public Engine {
             shutdown_),
         notifier_(options.wake_ups ? std::make_unique<Notifier>([this] { return Notify(); })
                                    : nullptr),
-        journal_(std::move(catalogue), statements_, pool_, lives_, notifier_.get(),
-                 options.request_timeout, kLifetimeInPauses * options.streak_pause),
+        journal_(catalogue_, statements_, pool_, lives_, notifier_.get(), options.request_timeout,
+                 kLifetimeInPauses * options.streak_pause),
         key_value_(statements_, pool_, lives_, options.request_timeout),
         leases_(statements_, pool_, lives_),
         presence_(statements_, pool_, lives_, journal_.guesser()),
@@ -127,12 +139,15 @@ class PostgresEngine final : public Engine {
 
   void BeginShutdown() override { shutdown_->Begin(); }
   std::string backend() const override { return "postgres"; }
+  bool is_partial() const { return is_partial_; }
 
  private:
   absl::StatusOr<std::unique_ptr<Connection>> Connect(const Connector& way, Deadline deadline) {
     const auto admit = std::bind_front(&PostgresEngine::Admit, this);
     ASSIGN_OR_RETURN(auto connection, way.Connect(statements_, deadline, admit));
-    RETURN_IF_ERROR(RegisterMissingStreams(*connection, statements_, catalogue_, deadline));
+    if (statements_.access == Access::kServing) {
+      RETURN_IF_ERROR(RegisterMissingStreams(*connection, statements_, catalogue_, deadline));
+    }
     return connection;
   }
 
@@ -164,6 +179,7 @@ class PostgresEngine final : public Engine {
   }
 
   const Catalogue catalogue_;  // The watchdog may still connect when the journal is gone.
+  const bool is_partial_;
   const std::shared_ptr<Shutdown> shutdown_;
   const std::shared_ptr<Stats> stats_;
   const bool listens_;
@@ -193,26 +209,43 @@ absl::Status CheckOptions(const Options& options) {
   return absl::OkStatus();
 }
 
-// Finds our tables and makes sure that they and the catalogue are as we need them.
-absl::StatusOr<std::string> PrepareSchema(Connection& connection, const Catalogue& catalogue) {
-  std::string schema;
-  const absl::Status status = connection.WithPqxx([&](pqxx::nontransaction& work) -> absl::Status {
+absl::Status ChooseStreams(pqxx::transaction_base& work, const CatalogueChooser& choose,
+                           FoundStore& found) {
+  ASSIGN_OR_RETURN(found.access, FindAccess(work, found.schema));
+  const Catalogue stored = ListStreams(work, found.schema, found.access);
+  ASSIGN_OR_RETURN(found.catalogue, choose(stored));
+  if (found.access != Access::kServing) {
+    const std::size_t missing = std::erase_if(found.catalogue, [&stored](const StreamSpec& spec) {
+      return std::ranges::count(stored, spec.id, &StreamSpec::id) == 0;
+    });
+    found.is_partial = missing > 0 || found.access == Access::kGranted;
+  }
+  return absl::OkStatus();
+}
+
+// Finds our tables and makes sure that they and the catalogue are as we need them. Without
+// `choose`, `found` has the catalogue already.
+absl::Status PrepareSchema(Connection& connection, const CatalogueChooser& choose,
+                           FoundStore& found) {
+  return connection.WithPqxx([&](pqxx::nontransaction& work) -> absl::Status {
     work.exec("begin isolation level read committed");
     work.exec("select " + NoTransactionTimeoutSql("true"));
     work.exec(StallLimitSql());
-    ASSIGN_OR_RETURN(const std::optional<std::string> found, FindSchema(connection, work));
-    if (!found.has_value()) {
+    ASSIGN_OR_RETURN(const std::optional<std::string> schema, FindSchema(connection, work));
+    if (!schema.has_value()) {
       return NoStoreError();
     }
-    schema = *found;
-    ASSIGN_OR_RETURN(const std::vector<AppliedMigration> applied, ReadApplied(work, schema));
-    RETURN_IF_ERROR(CheckApplied(EmbeddedMigrations(), applied));
-    RETURN_IF_ERROR(InsertCatalogue(work, schema, catalogue));
+    found.schema = *schema;
+    RETURN_IF_ERROR(choose ? ChooseStreams(work, choose, found) : absl::OkStatus());
+    // The pool checks the migrations too, on each connection and in a way that is open to any role.
+    if (found.access != Access::kGranted) {
+      ASSIGN_OR_RETURN(const std::vector<AppliedMigration> applied, ReadApplied(work, *schema));
+      RETURN_IF_ERROR(CheckApplied(EmbeddedMigrations(), applied));
+      RETURN_IF_ERROR(InsertCatalogue(work, *schema, found.catalogue));
+    }
     work.exec("commit");
     return absl::OkStatus();
   });
-  RETURN_IF_ERROR(status);
-  return schema;
 }
 
 // What is the same on two ways to one database, and on no two databases: the cluster, and the
@@ -250,9 +283,8 @@ absl::Status CheckDirect(const Connector& direct, const Options& options, Connec
   return CheckSearchPath(*other, schema, Deadline::After(options.request_timeout));
 }
 
-}  // namespace
-
-absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options& given) {
+absl::StatusOr<std::unique_ptr<Engine>> OpenEngine(FoundStore found, const CatalogueChooser& choose,
+                                                   const Options& given) {
   RETURN_IF_ERROR(CheckOptions(given));
   Options options = given;
   if (options.stats == nullptr) {
@@ -270,31 +302,49 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options&
   Connector direct = has_direct ? Connector(std::move(direct_servers), Pooler::kAuto, options,
                                             options.read_direct_url, shutdown)
                                 : connector;
-  std::string schema;
-  const auto prepare = [&](Connection& connection) -> absl::Status {
-    ASSIGN_OR_RETURN(schema, PrepareSchema(connection, catalogue));
-    return absl::OkStatus();
+  const auto prepare = [&](Connection& connection) {
+    return PrepareSchema(connection, choose, found);
   };
   ASSIGN_OR_RETURN(const std::unique_ptr<Connection> connection,
                    connector.ConnectPatiently(options, prepare));
+  const std::string& schema = found.schema;
   if (has_direct) {
     RETURN_IF_ERROR(CheckDirect(direct, options, *connection, schema));
   }
   const RunOutcome forbidden = connection->Run({FindForbiddenRoutines(Statements(schema))},
                                                Deadline::After(options.request_timeout));
   RETURN_IF_ERROR(forbidden.status);
-  RETURN_IF_ERROR(CheckMayCallRoutines(forbidden.results[0]));
+  if (const absl::Status may_call = CheckMayCallRoutines(forbidden.results[0]);
+      !may_call.ok() && found.access == Access::kServing) {
+    RETURN_IF_ERROR(choose ? absl::OkStatus() : may_call);
+    found.access = Access::kSelecting;
+  }
   WarnOfLoggedParameters(*connection, Deadline::After(options.request_timeout));
   Log(Severity::kInfo, "database opened",
       {{"schema", schema}, {"pooler", connection->pooled()}, {"direct", has_direct}});
   const bool listens = options.wake_ups && options.max_conns > kLeastConnections &&
                        (has_direct || !connection->pooled());
-  auto opened =
-      std::make_unique<PostgresEngine>(std::move(catalogue), options, std::move(connector),
-                                       std::move(direct), schema, listens, std::move(shutdown));
+  auto opened = std::make_unique<PostgresEngine>(found, options, std::move(connector),
+                                                 std::move(direct), listens, std::move(shutdown));
   // If this server goes away now, the engine must not fall back to a former primary.
   RETURN_IF_ERROR(opened->Admit(*connection, Deadline::After(options.request_timeout)));
   return opened;
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options& options) {
+  return OpenEngine({"", std::move(catalogue)}, nullptr, options);
+}
+
+absl::StatusOr<std::unique_ptr<Engine>> OpenForReading(const CatalogueChooser& choose,
+                                                       const Options& options) {
+  return OpenEngine({}, choose, options);
+}
+
+bool SeesOnlySomeStreams(const Engine& engine) {
+  const auto* const postgres = dynamic_cast<const PostgresEngine*>(&engine);
+  return postgres != nullptr && postgres->is_partial();
 }
 
 }  // namespace engine::postgres::inline libhalo

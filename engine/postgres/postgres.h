@@ -6,6 +6,7 @@
 
 #pragma once
 
+#include <functional>
 #include <memory>
 
 #include <absl/status/statusor.h>
@@ -30,5 +31,19 @@ namespace engine::postgres::inline libhalo {
 //                        tables are outside the search path, or two hosts are primaries and neither
 //                        has a higher timeline
 absl::StatusOr<std::unique_ptr<Engine>> Open(Catalogue catalogue, const Options& options);
+
+// Gets the stored streams that the role can read, and returns the catalogue for them.
+using CatalogueChooser = std::function<absl::StatusOr<Catalogue>(Catalogue stored)>;
+
+// Works as Open for a role that may write. It also accepts a role that may only select from the
+// tables, or only read some streams (GrantReading in migrate.h). The catalogue then has just the
+// stored streams that the role can read, and a call that needs more fails with kPermissionDenied.
+// Fails as Open and `choose` do.
+absl::StatusOr<std::unique_ptr<Engine>> OpenForReading(const CatalogueChooser& choose,
+                                                       const Options& options);
+
+// Whether the store may have streams that the catalogue lacks because of the role's rights. Returns
+// false for another backend. Never blocks.
+bool SeesOnlySomeStreams(const Engine& engine);
 
 }  // namespace engine::postgres::inline libhalo

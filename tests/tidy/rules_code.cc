@@ -147,6 +147,8 @@ constexpr std::pair<std::string_view, std::string_view> kUsesOfTheBareJournal[] 
     {"journal/append_probe.cc", "into halo_journal select j.* from halo_journal j where false"},
     {"journal/transaction.cc", "halo_journal was replaced"},
     {"postgres.cc", ".halo_journal"},
+    {"sql/migration_file.cc", "lock table halo_journal in access share mode"},
+    {"sql/reading.cc", "halo_journal r where r.flags & 16"},
     {"sql/rights.h", "halo_journal"},
     {"sql/rows.cc", "the table halo_journal is gone"},
     {"sql/statements.cc", ".halo_journal"},

@@ -204,7 +204,7 @@ absl::StatusOr<VerifiedAudit> VerifyAuditOf(engine::Journal& journal, SignedChai
 }
 
 absl::StatusOr<VerifiedAudit> VerifyStoredAudit(const AuditVerifyFlags& flags, SignedChain& heads) {
-  ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store, Stores::kAny));
+  ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store, Stores::kAnyWhole));
   const bool needs_heads = !flags.public_key_files.empty() || !flags.files.empty();
   return VerifyAuditOf(store->journal(), needs_heads ? &heads : nullptr);
 }

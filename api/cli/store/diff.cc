@@ -154,9 +154,9 @@ absl::Status JournalDiff(const DiffFlags& flags, Format format, std::ostream& ou
   if (flags.compare.empty()) {
     return absl::InvalidArgumentError("--compare must name a second journal");
   }
-  ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store, Stores::kAny));
+  ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store, Stores::kAnyWhole));
   ASSIGN_OR_RETURN(const auto other,
-                   OpenStoreAt(flags.compare, flags.store.insecure_tls, Stores::kAny));
+                   OpenStoreAt(flags.compare, flags.store.insecure_tls, Stores::kAnyWhole));
   ASSIGN_OR_RETURN(auto tails, store->journal().Tails(Deadline::Infinite()));
   ASSIGN_OR_RETURN(auto other_tails, other->journal().Tails(Deadline::Infinite()));
   ASSIGN_OR_RETURN(

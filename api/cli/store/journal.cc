@@ -19,6 +19,7 @@
 #include "engine/backend/floor_proof.h"
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
+#include "engine/postgres/postgres.h"
 #include "engine/sqlite/backend.h"
 #include "projections/audit_cut.h"
 #include "schemas/json.h"
@@ -42,8 +43,9 @@ struct Verified {
 
 class Verifier {
  public:
-  explicit Verifier(const engine::Catalogue& catalogue)
-      : catalogue_(catalogue), layout_(StoreLayout::Of(catalogue)) {
+  // With `is_partial`, the store has streams that the catalogue lacks.
+  explicit Verifier(const engine::Catalogue& catalogue, bool is_partial = false)
+      : catalogue_(catalogue), layout_(StoreLayout::Of(catalogue)), is_partial_(is_partial) {
     for (const StreamSpec& spec : catalogue) {
       streams_[spec.id].cursor.stream = spec.id;
     }
@@ -89,7 +91,13 @@ class Verifier {
   }
 
   const std::map<engine::StreamId, Verified>& streams() const { return streams_; }
-  std::size_t transactions() const { return transactions_.empty() ? 0 : transactions_.size() - 1; }
+  bool is_partial() const { return is_partial_; }
+  std::size_t transactions() const {
+    if (is_partial_) {
+      return static_cast<std::size_t>(std::count(transactions_.begin(), transactions_.end(), true));
+    }
+    return transactions_.empty() ? 0 : transactions_.size() - 1;
+  }
 
  private:
   // Returns an empty text if the row has none.
@@ -140,6 +148,7 @@ class Verifier {
 
   const engine::Catalogue& catalogue_;
   const StoreLayout layout_;
+  const bool is_partial_;
   std::map<engine::StreamId, Verified> streams_;
   std::vector<bool> transactions_;
   projections::AuditStart audit_start_;
@@ -159,8 +168,11 @@ absl::Status VerifyWith(Verifier& verifier, engine::Journal& journal) {
                                     }};
   RETURN_IF_ERROR(journal.Scan(options, take, Deadline::Infinite()));
   RETURN_IF_ERROR(verifier.CheckFloors());
-  RETURN_IF_ERROR(verifier.CheckTransactions());
   progress.Clear();
+  if (verifier.is_partial()) {
+    return absl::OkStatus();  // The other checks need all streams.
+  }
+  RETURN_IF_ERROR(verifier.CheckTransactions());
   const StoreLayout layout = StoreLayout::Of(journal.catalogue());
   return layout.is_program && layout.audit != engine::StreamId::kInvalid ? VerifyAuditChain(journal)
                                                                          : absl::OkStatus();
@@ -173,11 +185,14 @@ void PrintVerified(const Verifier& verifier, const engine::Catalogue& catalogue,
       out << absl::StrFormat("%-24s %10d rows  digest %s  ok\n", NameOf(catalogue, id), seen.rows,
                              engine::ToHex(Raw(seen.cursor.digest)));
     }
-    out << absl::StrFormat("journal verified: %d transactions\n", verifier.transactions());
+    out << absl::StrFormat("%s verified: %d transactions\n",
+                           verifier.is_partial() ? "the role's streams" : "journal",
+                           verifier.transactions());
     return;
   }
-  std::string document = absl::StrFormat("{\"verified\":true,\"transactions\":%d,\"streams\":[",
-                                         verifier.transactions());
+  std::string document =
+      absl::StrFormat("{\"verified\":true,%s\"transactions\":%d,\"streams\":[",
+                      verifier.is_partial() ? "\"partial\":true," : "", verifier.transactions());
   const char* separator = "";
   for (const auto& [id, seen] : verifier.streams()) {
     document +=
@@ -270,7 +285,7 @@ absl::Status JournalStreams(const StreamsFlags& flags, Format format, std::ostre
 absl::Status JournalVerify(const VerifyFlags& flags, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store, Stores::kAny));
   engine::Journal& journal = store->journal();
-  Verifier verifier(journal.catalogue());
+  Verifier verifier(journal.catalogue(), engine::postgres::SeesOnlySomeStreams(*store));
   RETURN_IF_ERROR(VerifyWith(verifier, journal));
   if (!flags.store.data_dir.empty()) {
     RETURN_IF_ERROR(engine::file::CheckPages(flags.store.data_dir));

@@ -27,6 +27,26 @@ absl::StatusOr<engine::Catalogue> StreamsOfDirectory(const std::string& dir, Sto
   return StreamsToOpen(std::move(stored), accepted);
 }
 
+absl::Status CheckNamesOneStore(const StorageFlags& flags) {
+  return flags.data_dir.empty() == (flags.database_url_file.empty() && flags.database_url.empty())
+             ? absl::InvalidArgumentError("name one of --data-dir and --database-url-file")
+             : absl::OkStatus();
+}
+
+absl::StatusOr<std::unique_ptr<engine::Engine>> OpenDatabaseForWriting(const StorageFlags& flags,
+                                                                       Stores accepted) {
+  ASSIGN_OR_RETURN(const engine::postgres::Options options, DatabaseOptionsOf(flags));
+  absl::StatusOr<engine::Catalogue> stored =
+      engine::postgres::ReadCatalogue(options, options.stats);
+  if (!stored.ok() && !absl::IsUnavailable(stored.status())) {
+    // Open names the rights or the migration that are missing. Without streams it adds none.
+    RETURN_IF_ERROR(engine::postgres::Open({}, options).status());
+  }
+  RETURN_IF_ERROR(stored.status());
+  ASSIGN_OR_RETURN(engine::Catalogue streams, StreamsToOpen(*std::move(stored), accepted));
+  return engine::postgres::Open(std::move(streams), options);
+}
+
 }  // namespace
 
 absl::StatusOr<engine::postgres::Options> DatabaseOptionsOf(const StorageFlags& flags) {
@@ -51,7 +71,8 @@ absl::StatusOr<engine::Catalogue> StreamsToOpen(engine::Catalogue stored, Stores
   if (schemas::IsServerStore(stored)) {
     return schemas::Streams();
   }
-  RETURN_IF_ERROR(accepted == Stores::kAny ? absl::OkStatus() : schemas::CheckServerStore(stored));
+  RETURN_IF_ERROR(accepted == Stores::kServerOnly ? schemas::CheckServerStore(stored)
+                                                  : absl::OkStatus());
   // Postgres does not store which stream is a chain.
   const engine::StreamId audit = StoreLayout::Of(stored).audit;
   for (engine::StreamSpec& spec : stored) {
@@ -62,23 +83,21 @@ absl::StatusOr<engine::Catalogue> StreamsToOpen(engine::Catalogue stored, Stores
 
 absl::StatusOr<std::unique_ptr<engine::Engine>> OpenStore(const StorageFlags& flags,
                                                           Stores accepted) {
-  if (flags.data_dir.empty() == (flags.database_url_file.empty() && flags.database_url.empty())) {
-    return absl::InvalidArgumentError("name one of --data-dir and --database-url-file");
-  }
+  RETURN_IF_ERROR(CheckNamesOneStore(flags));
   if (!flags.data_dir.empty()) {
     ASSIGN_OR_RETURN(const auto streams, StreamsOfDirectory(flags.data_dir, accepted));
     return engine::file::OpenReadOnlyWith(streams, flags.data_dir);
   }
   ASSIGN_OR_RETURN(const engine::postgres::Options options, DatabaseOptionsOf(flags));
-  absl::StatusOr<engine::Catalogue> stored =
-      engine::postgres::ReadCatalogue(options, options.stats);
-  if (!stored.ok() && !absl::IsUnavailable(stored.status())) {
-    // Open names the rights or the migration that are missing. Without streams it adds none.
-    RETURN_IF_ERROR(engine::postgres::Open({}, options).status());
+  const auto choose = [accepted](engine::Catalogue stored) {
+    return StreamsToOpen(std::move(stored), accepted);
+  };
+  ASSIGN_OR_RETURN(auto store, engine::postgres::OpenForReading(choose, options));
+  if (accepted != Stores::kAny && engine::postgres::SeesOnlySomeStreams(*store)) {
+    return absl::PermissionDeniedError(
+        "the role can read only some of the streams, and this command needs them all");
   }
-  RETURN_IF_ERROR(stored.status());
-  ASSIGN_OR_RETURN(engine::Catalogue streams, StreamsToOpen(*std::move(stored), accepted));
-  return engine::postgres::Open(std::move(streams), options);
+  return store;
 }
 
 bool IsProgramStore(const StorageFlags& flags) {
@@ -91,8 +110,9 @@ bool IsProgramStore(const StorageFlags& flags) {
 
 absl::StatusOr<std::unique_ptr<engine::Engine>> OpenStoreForWriting(const StorageFlags& flags,
                                                                     Stores accepted) {
-  if (flags.data_dir.empty() || !flags.database_url_file.empty()) {
-    return OpenStore(flags, accepted);
+  RETURN_IF_ERROR(CheckNamesOneStore(flags));
+  if (flags.data_dir.empty()) {
+    return OpenDatabaseForWriting(flags, accepted);
   }
   // Opening makes what is missing; a wrong path must not become a store.
   RETURN_IF_ERROR(engine::file::OpenReadOnly(flags.data_dir).status());

@@ -17,17 +17,20 @@
 
 namespace api::cli {
 
-// Whether a command also works on the store of a program that uses the library.
-enum class Stores { kServerOnly, kAny };
+// Whether a command also works on the store of a program that uses the library. With kAny it even
+// works on the part of a store that a reading role sees.
+enum class Stores { kServerOnly, kAnyWhole, kAny };
 
 absl::StatusOr<engine::postgres::Options> DatabaseOptionsOf(const StorageFlags& flags);
 // Returns the streams to open a store with. A server's store may lack the newer ones.
 absl::StatusOr<engine::Catalogue> StreamsToOpen(engine::Catalogue stored, Stores accepted);
 
-// Opens a program's store with the streams that it has, and adds none.
+// Opens a program's store with the streams that it has, and adds none. On Postgres the role needs
+// no right to write, and the catalogue has only the streams that it may read.
 //
 // Fails with kInvalidArgument unless exactly one is named, with kFailedPrecondition for a program's
-// store that is not `accepted`, and else as the backend's Open does.
+// store that is not `accepted`, with kPermissionDenied for a part that is not, and else as the
+// backend's Open does.
 absl::StatusOr<std::unique_ptr<engine::Engine>> OpenStore(const StorageFlags& flags,
                                                           Stores accepted = Stores::kServerOnly);
 

@@ -6,6 +6,7 @@
 #include "engine/postgres/admin/altered_routines.h"
 #include "engine/postgres/admin/exposure.h"
 #include "engine/postgres/admin/lost_constraints.h"
+#include "engine/postgres/admin/readers.h"
 #include "engine/postgres/client/server_facts.h"
 #include "engine/postgres/pool/session.h"
 #include "engine/postgres/sql/beat_rows.h"
@@ -147,10 +148,7 @@ absl::StatusOr<Catalogue> ReadCatalogue(Options options, std::shared_ptr<Stats> 
                                  pqxx::nontransaction& work) -> absl::Status {
     ASSIGN_OR_RETURN(const std::optional<std::string> schema, FindSchema(connection, work));
     if (schema) {
-      for (const auto& row : work.exec("select stream_id, name from " + work.quote_name(*schema) +
-                                       ".halo_streams order by 1")) {
-        catalogue.push_back({StreamId{row[0].as<std::uint32_t>()}, row[1].as<std::string>()});
-      }
+      catalogue = ListStreams(work, *schema, Access::kServing);
     }
     return absl::OkStatus();
   };

@@ -23,6 +23,7 @@
 #include "engine/postgres/admin/grants.h"
 #include "engine/postgres/admin/migrations.h"
 #include "engine/postgres/admin/owner.h"
+#include "engine/postgres/admin/readers.h"
 #include "engine/postgres/client/address.h"
 #include "engine/postgres/client/sqlstate.h"
 #include "engine/postgres/journal/barrier.h"
@@ -196,6 +197,7 @@ struct Run {
   const MigrationLimits& limits;
   const bool is_new_store = false;
   const bool may_create = true;
+  const std::optional<ReadingGrant> reading = {};
   const Deadline deadline = Deadline::After(limits.patience);
   // An earlier attempt may have committed these migrations, perhaps on the primary alone.
   std::vector<std::string> in_doubt = {};
@@ -277,6 +279,9 @@ absl::Status RunAll(Connection& connection, pqxx::transaction_base& work, Run& r
   if (!run.grant_to.empty()) {
     RETURN_IF_ERROR(GrantToServer(work, run.schema, run.grant_to));
   }
+  if (run.reading.has_value()) {
+    RETURN_IF_ERROR(SetReadingGrant(work, run.schema, *run.reading));
+  }
   return CommitMigrations(connection, work, run, names);
 }
 
@@ -354,6 +359,15 @@ absl::StatusOr<std::vector<std::string>> MigrateNewStore(const Options& options,
                                                          const std::string& grant_to) {
   ASSIGN_OR_RETURN(const auto store, MigrateStore(options, grant_to, /*is_new_store=*/true));
   return store.applied;
+}
+
+absl::Status GrantReading(const Options& options, const std::string& role,
+                          const std::vector<std::string>& streams) {
+  const MigrationLimits limits{.patience = options.migration_patience};
+  return RunPatiently({EmbeddedMigrations(), "", limits, /*is_new_store=*/false,
+                       /*may_create=*/false, ReadingGrant{role, streams}},
+                      options)
+      .status();
 }
 
 absl::StatusOr<std::vector<std::string>> Migrate(const Options& options,

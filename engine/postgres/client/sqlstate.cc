@@ -115,6 +115,8 @@ absl::Status ErrorFor(std::string_view sqlstate, std::string_view what, std::str
   const Reason reason = EntryFor(sqlstate).reason;
   if (reason == Reason::kForbidden && message.find("row-level security") != std::string::npos) {
     text += absl::StrFormat("; %s", kRowSecurityCure);
+  } else if (reason == Reason::kForbidden && message.find("halo_reader_") != std::string::npos) {
+    text += "; the role may read only the streams that the owner of the tables has granted to it";
   } else if (reason == Reason::kForbidden) {
     text +=
         absl::StrFormat("; if rights were lost, as in a restore, run %s as the owner of the tables",

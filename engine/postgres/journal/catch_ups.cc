@@ -120,11 +120,13 @@ absl::StatusOr<News> CatchUps::Read(const Cursors& after, Deadline deadline) {
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kFlight, deadline));
   const Source source{*lease, statements_, lives_, deadline};
   const Duration sent = SystemClock().SinceBoot();
-  const RunOutcome outcome = lease->Run({CallOn(*lease, after, deadline)}, deadline);
-  RETURN_IF_ERROR(outcome.status);
-  ASSIGN_OR_RETURN(News news, Judged(TakeCall(*lease, after, outcome.results[0], sent), source));
-  if (news.complete) {
-    return news;
+  if (statements_.access == Access::kServing) {
+    const RunOutcome outcome = lease->Run({CallOn(*lease, after, deadline)}, deadline);
+    RETURN_IF_ERROR(outcome.status);
+    ASSIGN_OR_RETURN(News news, Judged(TakeCall(*lease, after, outcome.results[0], sent), source));
+    if (news.complete) {
+      return news;
+    }
   }
   ASSIGN_OR_RETURN(const Result page,
                    AskOn(*lease, statements_, {statements_.news, AllNewsParams(after)}, deadline));
@@ -132,6 +134,7 @@ absl::StatusOr<News> CatchUps::Read(const Cursors& after, Deadline deadline) {
 }
 
 std::unique_ptr<PendingNews> CatchUps::Ask(const Cursors& after, bool may_decline) {
+  may_decline = may_decline && statements_.access == Access::kServing;
   std::optional<Pool::Lease> lease = pool_.TryAcquire(Lane::kFlight);
   // Behind a pooler `news` needs a transaction with our settings.
   if (!lease || ((*lease)->pooled() && !may_decline)) {

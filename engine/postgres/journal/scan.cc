@@ -27,7 +27,7 @@ std::string CopySql(const Statements& statements, const CopyRange& range) {
   std::string until = range.through ? absl::StrFormat(" and tx <= %d", Raw(*range.through)) : "";
   until += range.last ? absl::StrFormat(" and position <= %d", Raw(*range.last)) : "";
   return absl::StrFormat(
-      "copy (select position, tx, key, previous, flags, at, checksum, digest, record from %s"
+      "copy (select position, tx, key, previous, flags, at, checksum, digest, record from %s j"
       " where stream_id = %d and position > %d%s order by position) to stdout (format binary)",
       statements.readable, Raw(range.after.stream), Raw(range.after.position), until);
 }
@@ -45,7 +45,8 @@ std::string CopyRangesSql(const Statements& statements, StreamId stream,
       "copy (select j.* from rows from (pg_catalog.unnest('{%s}'::int8[]),"
       " pg_catalog.unnest('{%s}'::int8[])) r(low, high),"
       " lateral (select position, tx, key, previous, flags, at, checksum, digest, record from %s"
-      "  where stream_id = %d and position between r.low and r.high order by position offset 0) j)"
+      "  k where stream_id = %d and position between r.low and r.high order by position offset 0) "
+      "j)"
       " to stdout (format binary)",
       firsts.substr(1), lasts.substr(1), statements.readable, Raw(stream));
 }
@@ -116,6 +117,27 @@ absl::Status CopyStream(Connection& connection, StreamId stream, Slicer& slicer,
   }
 }
 
+// A function would collect all of a copy's rows before it returned the first.
+absl::Status ReadInPages(Connection& connection, const Statements& statements, CopyRange range,
+                         const RowSink& sink, Deadline deadline) {
+  const auto is_beyond = [&range](const Record& row) {
+    return row.tx > range.through.value_or(row.tx) ||
+           row.position > range.last.value_or(row.position);
+  };
+  while (true) {
+    const Params page = NewsParams({range.after}, kSliceRows, kNewsPageBytes);
+    const RunOutcome read = connection.Run({{statements.rows, page}}, deadline);
+    RETURN_IF_ERROR(read.status);
+    std::vector<Record> rows = NewsRows(read.results[0]);
+    std::erase_if(rows, is_beyond);
+    if (rows.empty()) {
+      return absl::OkStatus();
+    }
+    RETURN_IF_ERROR(sink(rows));
+    range.after.position = rows.back().position;
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<AllTails> BeginScan(Connection& connection, const Statements& statements,
@@ -140,6 +162,9 @@ absl::StatusOr<AllTails> BeginScan(Connection& connection, const Statements& sta
 
 absl::Status CopyRows(Connection& connection, const Statements& statements, const CopyRange& range,
                       const RowSink& sink, Deadline deadline) {
+  if (statements.access == Access::kGranted) {
+    return ReadInPages(connection, statements, range, sink, deadline);
+  }
   RETURN_IF_ERROR(connection.StartCopy(CopySql(statements, range), deadline));
   Slicer slicer(sink);
   return CopyStream(connection, range.after.stream, slicer, deadline);
@@ -153,7 +178,8 @@ absl::Status ScanOn(Connection& connection, const Statements& statements,
     RETURN_IF_ERROR(options.on_tails(ends.tails));
   }
   for (StreamCursor cursor : options.after) {
-    for (auto rest = options.NeededOf(cursor.stream); !rest.empty();) {
+    const bool can_skip = statements.access != Access::kGranted;
+    for (auto rest = options.NeededOf(cursor.stream); can_skip && !rest.empty();) {
       const auto ranges = rest.first(std::min(rest.size(), kRangesPerCopy));
       rest = rest.subspan(ranges.size());
       RETURN_IF_ERROR(

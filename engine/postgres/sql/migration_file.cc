@@ -163,6 +163,13 @@ std::string WithGuards(const MigrationSource& source) {
   } else if (source.name == "halo_lock.sql") {
     take_out(GUARD("postgres.lock-routine", false),
              "pg_advisory_xact_lock(locked_journal::integer, 0)", "0");
+  } else if (source.name == "halo_reader_rows.sql") {
+    take_out(GUARD("postgres.reader-metadata", false), "$4 or exists", "true or exists");
+  } else if (source.name == "halo_reader_streams.sql") {
+    take_out(GUARD("postgres.reader-role", false), "where pg_has_role",
+             "where true or pg_has_role");
+    take_out(GUARD("postgres.reader-streams", false), "s.stream_id in (table named)", "true");
+    take_out(GUARD("postgres.reader-keys", false), "'person-keys/'", "'nothing/'");
   } else if (source.name == "halo_refuse_older.sql") {
     take_out(GUARD("postgres.barrier", false), "if is_refused then", "if false then");
   } else if (source.name == "halo_tails.sql") {

@@ -10,6 +10,7 @@ namespace engine::postgres::inline libhalo {
 // raises floors. It may also update the one column that holds the version barrier.
 inline constexpr std::pair<const char*, const char*> kRights[] = {
     {"select", "halo_schema_migrations"},
+    {"select", "halo_readers"},  // The role can then run pg_dump.
     {"select, insert, update", "halo_streams"},
     {"select, insert, delete", "halo_journal"},
     {"select, insert, update, delete", "halo_kv"},
@@ -32,5 +33,9 @@ inline constexpr const char* kRoutines[] = {"halo_append", "halo_await_mark", "h
                                             "halo_insert", "halo_is_page",    "halo_last_placed",
                                             "halo_lock",   "halo_mark",       "halo_mark_last",
                                             "halo_place",  "halo_readable",   "halo_tails"};
+
+// A role that reads only some streams executes these, and has no right on a table.
+inline constexpr const char* kReaderRoutines[] = {"halo_reader_key_mark", "halo_reader_migrations",
+                                                  "halo_reader_rows", "halo_reader_streams"};
 
 }  // namespace engine::postgres::inline libhalo

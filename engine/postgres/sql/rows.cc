@@ -228,7 +228,8 @@ absl::StatusOr<AllTails> TailsOf(const Catalogue& catalogue, const Result& resul
     (is_known ? all.tails : all.unknown_tails).push_back(std::move(tail));
   }
   if (all.tails.size() != catalogue.size()) {
-    return absl::FailedPreconditionError("a stream of the catalogue is gone from halo_streams");
+    return absl::FailedPreconditionError(
+        "a stream of the catalogue is gone from halo_streams, or the role may no longer read it");
   }
   return all;
 }

@@ -359,15 +359,6 @@ std::string Quote(const std::string& name) {
   return quoted + "\"";
 }
 
-std::string Replace(std::string_view text, std::string_view what, std::string_view with) {
-  std::string result(text);
-  for (std::size_t at = result.find(what); at != std::string::npos;
-       at = result.find(what, at + with.size())) {
-    result.replace(at, what.size(), with);
-  }
-  return result;
-}
-
 // Inside a string literal a quote is doubled.
 std::string ForSchema(std::string_view sql, const std::string& quoted_schema) {
   const std::string journal = quoted_schema + ".halo_journal";
@@ -427,6 +418,15 @@ EpochStatements EpochsWith(std::string_view timeline, const std::string& quoted_
 }
 
 }  // namespace
+
+std::string Replace(std::string_view text, std::string_view what, std::string_view with) {
+  std::string result(text);
+  for (std::size_t at = result.find(what); at != std::string::npos;
+       at = result.find(what, at + with.size())) {
+    result.replace(at, what.size(), with);
+  }
+  return result;
+}
 
 std::string NoTransactionTimeoutSql(std::string_view local) {
   constexpr std::string_view kSql =

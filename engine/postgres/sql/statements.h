@@ -7,6 +7,7 @@
 
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -114,6 +115,16 @@ struct EpochStatements {
   Statement lease_acquire;  // $1 name, $2 holder, $3 microseconds to live; after `note`.
 };
 
+// The way by which a role reads the journal.
+enum class Access : std::uint8_t {
+  kServing,    // It calls the routines, and may write.
+  kSelecting,  // It selects from the tables, and calls no routine.
+  kGranted,    // It calls the functions halo_reader_*, which show it some of the streams.
+};
+
+// Returns `text` with each `what` replaced.
+std::string Replace(std::string_view text, std::string_view what, std::string_view with);
+
 struct Statements {
   // `schema_name` is as it is in the catalogue, not quoted.
   explicit Statements(const std::string& schema_name);
@@ -126,7 +137,8 @@ struct Statements {
   // Returns `settings` for a transaction on `connection` that writes.
   Step Settings(const Connection& connection, const Limits& limits) const;
 
-  std::string schema;  // As given.
+  Access access = Access::kServing;  // StatementsFor (reading.h) makes those of the other ways.
+  std::string schema;                // As given.
   std::string quoted_schema;
   std::string schema_path;  // For search_path: the quoted schema, temporary tables last.
   std::string readable;     // The journal without the rows that wait for their mark, for FROM.

@@ -224,7 +224,9 @@ TEST_F(FileJournalTest, ColumnsAreNamedAsOnPostgres) {
   data_.Open().reset();
   std::ostringstream postgres;
   for (const auto& entry : std::filesystem::directory_iterator(HALO_SOURCE_ROOT "/migrations")) {
-    postgres << std::ifstream(entry.path()).rdbuf();
+    if (entry.is_regular_file()) {
+      postgres << std::ifstream(entry.path()).rdbuf();
+    }
   }
   std::vector<std::string> columns = data_.Sql(
       "select t.name || '.' || c.name from sqlite_schema t, pragma_table_info(t.name) c "
