@@ -21,11 +21,11 @@ absl::StatusOr<Pulse> StoredPresence::Beat(const Replica& self, Deadline deadlin
   const auto store = [&pulse](Connection& connection) {
     RETURN_IF_ERROR(connection.Run("delete from halo_heartbeat"));
     for (const Replica& replica : pulse.replicas) {
+      // Nothing reads the column feature_level, but the stored format has it.
       RETURN_IF_ERROR(connection.Run(
-          "insert into halo_heartbeat values (? || '', ?, ?, ? || '', ? || '', ? || '', ? || '')",
-          {replica.name, replica.at.micros, kStoredFeatureLevel,
-           ArrayOf(replica, &FoldedStream::stream), ArrayOf(replica, &FoldedStream::position),
-           ArrayOf(replica, &FoldedStream::fold_version),
+          "insert into halo_heartbeat values (? || '', ?, 3, ? || '', ? || '', ? || '', ? || '')",
+          {replica.name, replica.at.micros, ArrayOf(replica, &FoldedStream::stream),
+           ArrayOf(replica, &FoldedStream::position), ArrayOf(replica, &FoldedStream::fold_version),
            ArrayOf(replica, &FoldedStream::state_digest)}));
     }
     return absl::OkStatus();
