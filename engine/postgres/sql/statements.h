@@ -77,8 +77,8 @@ struct Setting {
 // large. Plans with parameters are made once: planning would cost more than running.
 //
 // A policy that hides rows from us is an error, not an empty journal. The triggers of the version
-// barrier know a release by halo.feature_level, for which this one sends its schema. A statement
-// that fails must not write users' data to the server's log.
+// barrier know a release by halo.feature_level, for which this one sends the barrier's schema. A
+// statement that fails must not write users' data to the server's log.
 inline constexpr Setting kPins[] = {{"enable_indexscan", "on"},
                                     {"enable_nestloop", "on"},
                                     {"enable_seqscan", "off"},
