@@ -21,10 +21,6 @@ namespace engine::inline libhalo {
 // Whoever was silent for longer is forgotten.
 inline constexpr Duration kPresenceTime = std::chrono::minutes(1);
 
-// The column `feature_level` of a stored heartbeat always has this value. With a lower one, a
-// replica of 0.6.0 would stop its retention and erasures during a rolling upgrade.
-inline constexpr std::int32_t kStoredFeatureLevel = 3;
-
 // One life of the store's server, and its number: 1 or more, greater for a later life.
 struct Life {
   Origin origin;
