@@ -39,7 +39,8 @@ struct Options {
   // Older connections are closed when they come back, or when they have been idle for too long.
   Duration conn_max_lifetime = std::chrono::minutes(5);
   Duration conn_max_idle_time = std::chrono::minutes(1);
-  // No call takes longer, whatever its deadline; scans only end with theirs.
+  // No call takes longer, whatever its deadline. Scans, imports and migrations may, but they fail
+  // if the server is silent for this long and then answers no new connection.
   Duration request_timeout = std::chrono::seconds(30);
   // How often Open tries to connect, and how long it waits in between.
   int connect_attempts = 10;

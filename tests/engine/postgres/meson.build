@@ -7,7 +7,7 @@ engine_cases += files('client/address_test.cc', 'client/nested_limits_test.cc',
 # Needs throwaway servers.
 postgres_test = executable('postgres_test',
   files('admin/exposure_test.cc', 'admin/lost_constraints_test.cc', 'admin/readers_test.cc',
-        'admin/migrate_test.cc', 'admin/owner_test.cc',
+        'admin/long_transaction_test.cc', 'admin/migrate_test.cc', 'admin/owner_test.cc',
         'client/authorities_test.cc', 'client/rotation_test.cc', 'client/server_facts_test.cc',
         'client/server_picker_test.cc', 'client/socket_wait_test.cc',
         'client/sqlstate_fault_test.cc', 'client/url_source_test.cc',

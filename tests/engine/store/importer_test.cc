@@ -212,7 +212,7 @@ TEST_P(ImporterTest, TheRetentionOfImportedRecordsCountsFromTheImport) {
 
 TEST_P(ImporterTest, ItRaisesTheBarrierAsOpenDoes) {
   const auto barrier = [&] {
-    return Select("select max(min_binary_schema) from halo_schema_migrations",
+    return Select("select min_binary_schema from halo_schema_migrations where version = 8",
                   "pragma user_version");
   };
   ASSERT_OK(Importer::Open(where, streams).value()->Commit());
