@@ -144,7 +144,7 @@ class PostgresPlacedTransaction final : public PlacedTransaction {
   const WriteContext& context_;
   Pool::Lease lease_;
   const Guess guess_;
-  const std::int64_t call_id_ = NewCallId();
+  const std::int64_t call_id_ = context_.call_ids.Next();
   Tx view_tx_ = Tx::kBeforeFirst;
   Timestamp expires_;  // The call commits nothing after this time on the server's clock.
 };

@@ -317,7 +317,7 @@ std::optional<Timestamp> PostgresTransaction::OnServer(Deadline deadline) const 
 
 void PostgresTransaction::AddInserts(std::vector<Step>& steps) const {
   if (changes_ != nullptr) {
-    steps.push_back(NoteCall(rows_, *changes_));
+    steps.push_back(NoteCall(rows_, *changes_, context_.call_ids.Next()));
   }
   Params rows = InsertParams(rows_);
   if (HasOnlyRoutinesPlanned()) {

@@ -18,6 +18,7 @@
 #include "engine/postgres/journal/notifier.h"
 #include "engine/postgres/pool/lives.h"
 #include "engine/postgres/pool/pool.h"
+#include "engine/postgres/sql/placed_rows.h"
 #include "engine/postgres/sql/rows.h"
 #include "engine/postgres/sql/statements.h"
 
@@ -32,6 +33,7 @@ struct WriteContext {
   LastCommit& last_commit;
   Notifier* notifier;  // Null: commits wake nobody.
   Duration request_timeout;
+  CallIds call_ids = {};
 
   Deadline Patience() const { return Deadline::After(request_timeout); }
   // Notes that `origin` acknowledged a commit of `rows`, which can be none, on top of `last_tx`.

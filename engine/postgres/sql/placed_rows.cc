@@ -1,10 +1,8 @@
 #include "engine/postgres/sql/placed_rows.h"
 
 #include <algorithm>
-#include <atomic>
 #include <utility>
 
-#include "engine/base/random.h"
 #include "engine/postgres/sql/rows.h"
 
 namespace engine::postgres::inline libhalo {
@@ -116,12 +114,6 @@ Params ArrayOrNull(ArrayParam array, bool is_null) {
 
 }  // namespace
 
-std::int64_t NewCallId() {
-  // Drawing a number for each call would cost a tenth of the process's time.
-  static std::atomic<std::uint64_t> next = SystemRandom().NextU64();
-  return Signed(next++);
-}
-
 Params PlaceParams(const Placing& placing, std::int64_t call_id) {
   Params params;
   AddPlacedRows(placing, params);
@@ -146,9 +138,10 @@ Step MarkLastRows() {
   return {kMarkLastSql, {}};
 }
 
-Step NoteCall(std::span<const Record> rows, const Dependencies& dependencies) {
+Step NoteCall(std::span<const Record> rows, const Dependencies& dependencies,
+              std::int64_t call_id) {
   Params params;
-  params.Int64(Signed(Raw(rows.back().tx))).Int64(NewCallId()).Int64(Signed(Raw(rows.front().tx)));
+  params.Int64(Signed(Raw(rows.back().tx))).Int64(call_id).Int64(Signed(Raw(rows.front().tx)));
   params.Time(rows.back().at).Int64(Signed(dependencies.declarations));
   return {kNoteCallSql, std::move(params.Array(Int32Array(dependencies.changed_facts)))};
 }

@@ -4,6 +4,8 @@
 
 #include "engine/postgres/pool/session.h"
 #include "tests/engine/store/placed_fixture.h"
+#include "tests/support/fault_proxy.h"
+#include "tests/support/forked_worker.h"
 #include "tests/support/pgbouncer.h"
 #include "tests/support/placed_call.h"
 
@@ -108,6 +110,33 @@ TEST_F(PlacedDurabilityTest, OpenNamesTheRightThatTheRoleLacks) {
   }
   ASSERT_OK(postgres::Migrate(owner, "placer"));
   OpenBoth(support::WithRole(url, "placer"));
+}
+
+TEST_F(PlacedDurabilityTest, ALostCallIsNotTakenForThatOfAForkedWorker) {
+  if (!support::kCanForkWorkers) {
+    GTEST_SKIP() << "the thread sanitizer cannot follow a forked worker";
+  }
+  postgres::Options owner;
+  owner.url = url;
+  ASSERT_OK(postgres::Migrate(owner));
+  const auto open_and_place = [this] {
+    const auto backend = support::OpenPatient(url);
+    EXPECT_OK(
+        support::PlacedCall(backend->journal()).Add(support::kEvents, "", "").Commit().commit.why);
+  };
+  open_and_place();
+  const LockedState view = support::EndsOf(support::OpenPatient(url)->journal());
+  ASSERT_TRUE(support::PassesInForkedWorker(open_and_place));
+
+  const support::PostgresCluster& cluster = support::SharedCluster();
+  const auto proxy = support::FaultProxy::Start(cluster.socket_directory(), cluster.port()).value();
+  const auto backend = support::OpenPatient(proxy->Through(url));
+  ASSERT_EQ(support::EndsOf(backend->journal()).last_tx, Next(view.last_tx));
+  support::PlacedCall lost(backend->journal(), view);
+  ASSERT_TRUE(lost.has_begun());
+  proxy->CutNextCommit(support::FaultProxy::Cut::kBefore);
+  ASSERT_EQ(lost.Add(support::kEvents, "", "").Commit().commit.kind, CommitOutcome::Kind::kUnknown);
+  EXPECT_THAT(lost.Resolve().status(), StatusIs(StatusCode::kUnavailable, HasSubstr("may still")));
 }
 
 // Three stores write and read without a pause. Each write appends 1 to a key of its own.
