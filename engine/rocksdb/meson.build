@@ -8,7 +8,8 @@ if not rocksdb_dep.found()
 endif
 
 halo_engine_disk_lib = static_library('halo-engine-disk',
-  files('on_disk.cc', 'rocksdb_options.cc', 'rocksdb_store.cc', 'shared_rocksdb.cc'),
+  files('on_disk.cc', 'rocksdb_env.cc', 'rocksdb_options.cc', 'rocksdb_store.cc',
+        'shared_rocksdb.cc'),
   kwargs: engine_part, dependencies: [pch_dep, absl_dep, rocksdb_dep],
   install: not meson.is_subproject(), install_tag: 'devel')
 disk_libs = [halo_engine_disk_lib]

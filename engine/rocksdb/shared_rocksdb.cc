@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "engine/base/status_macros.h"
+#include "engine/rocksdb/rocksdb_env.h"
 #include "engine/rocksdb/rocksdb_options.h"
 
 namespace engine::inline libhalo {
@@ -48,12 +49,16 @@ absl::StatusOr<std::shared_ptr<SharedRocksDb>> SharedRocksDb::Open(
   if (all.is_exiting) {
     return DiskFaultError(DiskFault::kOutage, "the process is exiting");
   }
+  std::unique_ptr<rocksdb::Env> env = NewRocksDbEnv();
+  rocksdb::Options options = RocksDbOptions(std::move(cache));
+  options.env = env.get();
   rocksdb::DB* db = nullptr;
-  RETURN_IF_ERROR(FromRocksDb(rocksdb::DB::Open(RocksDbOptions(std::move(cache)), folder, &db)));
+  RETURN_IF_ERROR(FromRocksDb(rocksdb::DB::Open(options, folder, &db)));
   // RocksDB has made its static objects by now, so this runs before they are destroyed.
   [[maybe_unused]] static const int registered = std::atexit(OpenDatabases::CloseAtExit);
   auto shared = std::make_shared<SharedRocksDb>();
   const MutexLock own_lock(shared->mutex_);
+  shared->env_ = std::move(env);
   shared->db_.reset(db);
   std::erase_if(all.databases, [](const auto& database) { return database.expired(); });
   all.databases.push_back(shared);
@@ -104,6 +109,7 @@ void SharedRocksDb::Release(const rocksdb::Snapshot* snapshot) {
 }
 
 void SharedRocksDb::Close() {
+  std::unique_ptr<rocksdb::Env> env;
   std::unique_ptr<rocksdb::DB> db;
   std::set<const rocksdb::Snapshot*> left;
   {
@@ -112,6 +118,7 @@ void SharedRocksDb::Close() {
     while (users_ > 0) {
       unused_.Wait(mutex_);
     }
+    env.swap(env_);
     db.swap(db_);
     left.swap(snapshots_);
   }

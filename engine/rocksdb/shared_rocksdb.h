@@ -38,6 +38,7 @@ class SharedRocksDb {
 
   Mutex mutex_;
   CondVar unused_;
+  std::unique_ptr<rocksdb::Env> env_ ABSL_GUARDED_BY(mutex_);  // It outlives the database.
   std::unique_ptr<rocksdb::DB> db_ ABSL_GUARDED_BY(mutex_);
   int users_ ABSL_GUARDED_BY(mutex_) = 0;
   bool is_closed_ ABSL_GUARDED_BY(mutex_) = false;

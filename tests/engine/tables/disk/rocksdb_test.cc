@@ -3,6 +3,7 @@
 #include <csignal>
 
 #include "tests/engine/tables/disk/fixture.h"
+#include "tests/support/forked_worker.h"
 #include "tests/support/process.h"
 #include "tests/support/seeded_random.h"
 
@@ -108,6 +109,27 @@ TEST_F(RocksDbTest, AFullFileSystemLosesNoWrite) {
     ExpectAnswersOfMemory(tickets);
   }
   store.reset();
+}
+
+TEST_F(RocksDbTest, AWorkerThatIsForkedAfterAStoreWasClosedFlushesAndCompacts) {
+  if (!support::kCanForkWorkers) {
+    GTEST_SKIP() << "the thread sanitizer cannot follow a forked worker";
+  }
+  const auto use_and_close = [this] {
+    ASSERT_OK(Open(tickets));
+    for (int i = 0; i < 10; ++i) {
+      ASSERT_OK(Flush(tickets));
+    }
+    const auto is_merged = [this] {
+      const auto has_rows = [](const fs::path& file) { return file.extension() == ".sst"; };
+      return std::ranges::count_if(fs::directory_iterator(folder), has_rows) < 16;
+    };
+    EXPECT_TRUE(support::WaitFor(is_merged, support::Soon()));
+    ExpectAnswersOfMemory(tickets);
+    store.reset();
+  };
+  use_and_close();
+  EXPECT_TRUE(support::PassesInForkedWorker(use_and_close));
 }
 
 TEST_F(RocksDbTest, AKilledProcessGoesOnFromItsLastFlushAndMayCloseAfterMain) {
