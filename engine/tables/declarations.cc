@@ -7,6 +7,7 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/base/bytes.h"
+#include "engine/base/checksum.h"
 #include "engine/base/guard.h"
 #include "engine/tables/disk/disk_tables.h"
 #include "engine/tables/reserved.h"
@@ -201,6 +202,22 @@ absl::Status Declarations::CheckHasRecords(const Stream& stream) const {
         stream.name() + " has no records of its own; use the stream " + source->name());
   }
   return Locate(stream).status();
+}
+
+bool LacksVersion(const Stream& declared) {
+  const Stream::Definition& defined = declared.definition();
+  const bool has_function = defined.spec.keyed || defined.source != nullptr;
+  return GUARD_AGAINST("disk.own-build", has_function && !defined.reuse_across_builds);
+}
+
+std::uint64_t HashOfFunctions(std::string context, const std::vector<Stream>& declared,
+                              std::uint64_t build) {
+  for (const Stream& one : declared) {
+    const Stream::Definition& defined = one.definition();
+    absl::StrAppendFormat(&context, " %s %d %d %d %x", one.name(), defined.spec.keyed,
+                          defined.is_unique, defined.version, LacksVersion(one) ? build : 0);
+  }
+  return Checksum64(context) | 1U;
 }
 
 }  // namespace engine::inline libhalo

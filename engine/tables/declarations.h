@@ -64,4 +64,13 @@ class Declarations {
   std::vector<Place> places_;
 };
 
+// Whether it has a function, and no version that tells other builds when that changes.
+bool LacksVersion(const Stream& declared);
+
+// Returns a hash, other than 0, of `context` and of all that makes these tables and read models
+// fold the same records to other rows. `build` counts only if one of them lacks a version. The
+// folders of tables on disk store it, so a change of it makes them replay.
+std::uint64_t HashOfFunctions(std::string context, const std::vector<Stream>& declared,
+                              std::uint64_t build);
+
 }  // namespace engine::inline libhalo

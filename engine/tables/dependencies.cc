@@ -45,15 +45,20 @@ void AddRead(const Place& place, std::string_view fact, bool is_prefix, Dependen
   on.read_facts.insert(names_key ? HashOfFact(place, fact) : HashOfModel(place));
 }
 
-// Another executable can have other functions under the same names.
+// Facts name a read model by its place among all declarations, and another build may compute them
+// in another way, whatever the versions say.
 std::uint64_t HashOfDeclarations(const Declarations& declared) {
-  std::string names;
-  bool has_models = false;
+  std::string numbers;
+  std::vector<Stream> all;
   for (const Place& place : declared.places()) {
-    absl::StrAppendFormat(&names, "%d %s ", Raw(place.declared.id()), place.declared.name());
-    has_models = has_models || place.kind != Place::Kind::kStream;
+    absl::StrAppendFormat(&numbers, "%d ", Raw(place.declared.id()));
+    all.push_back(place.declared);
   }
-  return has_models ? Checksum64(names + std::to_string(BuildId())) : 0;
+  if (all.size() == declared.streams().size()) {
+    return 0;  // There is no read model.
+  }
+  const std::uint64_t build = BuildId();
+  return HashOfFunctions(numbers + std::to_string(build), all, build);
 }
 
 }  // namespace

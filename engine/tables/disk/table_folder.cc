@@ -4,7 +4,6 @@
 
 #include <absl/strings/str_format.h>
 
-#include "engine/base/checksum.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
@@ -19,23 +18,6 @@ std::vector<Stream> DeclarationsOf(const TableSpec& table) {
   all.insert(all.end(), table.derived.begin(), table.derived.end());
   all.insert(all.end(), table.indexes.begin(), table.indexes.end());
   return all;
-}
-
-bool LacksVersion(const Stream& one) {
-  const Stream::Definition& defined = one.definition();
-  const bool has_function = defined.spec.keyed || defined.source != nullptr;
-  return GUARD_AGAINST("disk.own-build", has_function && !defined.reuse_across_builds);
-}
-
-// Returns a hash, other than 0, of all that makes the same records fold to other bytes.
-std::uint64_t HashOfFunctions(const TableSpec& table, std::uint64_t build) {
-  std::string names = absl::StrFormat("%d %d", kDiskFormat, Raw(table.stream.id()));
-  for (const Stream& one : DeclarationsOf(table)) {
-    const Stream::Definition& defined = one.definition();
-    absl::StrAppendFormat(&names, " %s %d %d %d %x", one.name(), defined.spec.keyed,
-                          defined.is_unique, defined.version, LacksVersion(one) ? build : 0);
-  }
-  return Checksum64(names) | 1U;
 }
 
 std::string WhyFunctionsDiffer(const TableSpec& table) {
@@ -56,7 +38,8 @@ bool HasRefusedRecord(const TableImage& image) {
 
 TableFolder::TableFolder(TableSpecPtr table, std::uint64_t build, LockedFolder folder)
     : table_(std::move(table)),
-      functions_(HashOfFunctions(*table_, build)),
+      functions_(HashOfFunctions(absl::StrFormat("%d %d", kDiskFormat, Raw(table_->stream.id())),
+                                 DeclarationsOf(*table_), build)),
       folder_(std::move(folder)) {}
 
 // A program may end before its repair, and would then meet the same damage in every run.

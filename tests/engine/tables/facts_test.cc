@@ -73,6 +73,29 @@ TEST_F(FactsTest, AWriterWithOtherCodeUnderTheIndexsNameConflictsWithEveryLookUp
   EXPECT_TRUE(Conflicts({kNames.Put("1", "ada")}, look_up));
 }
 
+TEST_F(FactsTest, TheSameExecutableWithAnotherVersionOfAModelConflictsWithEveryLookUp) {
+  const auto shout = [](std::string_view text) { return std::string(text) + "!"; };
+  const DerivedTable<int> counts(kVisits, "visit-counts", shout,
+                                 [](int count, std::string_view) { return count + 1; },
+                                 {.version = 2});
+  const auto count = AfterReading([](const Reader& state) { state.Get(kVisitCounts, "ada"); });
+  store = OpenPatient(url, usual_streams);
+  other = OpenPatient(url, {kSums, kNames, kByName, kVisits, counts});
+  EXPECT_TRUE(Conflicts({kVisits.Append("ada")}, count));
+  const Index<std::string> index(kNames, "by-name", shout, 2);
+  other = OpenPatient(url, {kSums, kNames, index, kVisits, kVisitCounts});
+  EXPECT_TRUE(Conflicts({kNames.Put("1", "ada")}, look_up));
+
+  // The same index has other keys if its table has other states.
+  const StateTable<std::string> table(13, "names", shout, {.version = 2});
+  const Index<std::string> same_index(table, "by-name", TextOfPayload);
+  other = OpenPatient(url, {kSums, table, same_index, kVisits, kVisitCounts});
+  EXPECT_TRUE(Conflicts({table.Put("2", "ada")}, look_up));
+
+  other = OpenPatient(url, usual_streams);
+  EXPECT_FALSE(Conflicts({kVisits.Append("bob")}, count));
+}
+
 TEST_F(FactsTest, OneOfFiftyClaimsOfAUniqueKeyWinsAcrossTwoExecutables) {
   const UniqueIndex<std::string> shouted(kNames, "unique",
                                          [](const std::string& name) { return name + "!"; });
