@@ -69,6 +69,12 @@ class Presence {
   // is proven.
   virtual absl::StatusOr<Pulse> Beat(const Replica& self, Deadline deadline) = 0;
 
+  // Makes a commit that proves as much as a beat, but adds no row, so that it can come at any rate.
+  // Returns who has acknowledged it. After a failure, call Beat instead.
+  virtual absl::StatusOr<Origin> CommitEmpty(Deadline /*deadline*/) {
+    return absl::UnimplementedError("this backend proves itself only by beats");
+  }
+
   // Names the tables that hold the store. A restart and a failover keep the name, and a restored
   // dump or a copy has another. It is empty if the backend cannot tell. Writes nothing, and fails
   // as a read does.

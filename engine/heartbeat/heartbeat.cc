@@ -1,6 +1,7 @@
 #include "engine/heartbeat/heartbeat.h"
 
 #include <algorithm>
+#include <utility>
 
 #include <absl/strings/str_format.h>
 
@@ -79,14 +80,38 @@ void Heartbeat::BeatUntilStopped() {
   while (true) {
     BeatOnce();
     const Deadline next = Deadline::After(options_.interval);
-    MutexLock lock(mutex_);
-    while (!stopping_ && !wanted_ && changed_.WaitUntil(mutex_, next)) {
+    while (WaitUntilProofIsWanted(next) && ProveWithoutBeat()) {
     }
+    MutexLock lock(mutex_);
     if (stopping_) {
       return;
     }
     wanted_ = false;
   }
+}
+
+bool Heartbeat::WaitUntilProofIsWanted(Deadline deadline) {
+  MutexLock lock(mutex_);
+  while (!stopping_ && !wanted_ && changed_.WaitUntil(mutex_, deadline)) {
+  }
+  return std::exchange(wanted_, false) && !stopping_ && !deadline.HasPassed();
+}
+
+// Every beat reads those of the last minute, so one for each page of a subscriber would be too
+// many. After a failed beat, only another one can tell that the store fits again.
+bool Heartbeat::ProveWithoutBeat() {
+  if (!last_failure().ok()) {
+    return false;
+  }
+  const Duration sent = SystemClock().SinceBoot();
+  const absl::StatusOr<Origin> origin = presence_.CommitEmpty(Deadline::After(options_.timeout));
+  if (!origin.ok()) {
+    return false;
+  }
+  proof_.Acknowledged(*origin, sent);
+  MutexLock lock(mutex_);
+  acknowledged_ = sent;
+  return true;
 }
 
 void Heartbeat::BeatOnce() {

@@ -79,6 +79,9 @@ class Heartbeat {
   };
 
   void BeatUntilStopped();
+  // Returns false at `deadline`, and when it stops.
+  bool WaitUntilProofIsWanted(Deadline deadline);
+  bool ProveWithoutBeat();
   void BeatOnce();
   void LogChange(const absl::Status& status) const;
   std::vector<FoldedStream> Folded() const;

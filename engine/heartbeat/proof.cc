@@ -28,7 +28,7 @@ void Proof::Acknowledged(const Origin& origin, Duration sent) {
       sent_ = sent;
     }
     for (Waiting& waiting : std::exchange(waiting_, {})) {
-      const absl::Status status = CheckLocked(waiting.origin, waiting.claim);
+      const absl::Status status = CheckLocked(waiting.origin, waiting.claim, waiting.seen);
       // After a pause of the store, the commits that were under way are too old to prove anything.
       // The next one can.
       const bool is_late = !status.ok() && !IsOpposed(waiting.claim) && origin_ == waiting.origin;
@@ -64,7 +64,7 @@ bool Proof::IsOpposed(Claim claim) const {
   return claim != Claim::kPrimary && !objection_.ok();
 }
 
-absl::Status Proof::CheckLocked(const Origin& origin, Claim claim) const {
+absl::Status Proof::CheckLocked(const Origin& origin, Claim claim, Duration seen) const {
   if (GUARD_AGAINST("proof.objection", IsOpposed(claim))) {
     return objection_;
   }
@@ -75,6 +75,9 @@ absl::Status Proof::CheckLocked(const Origin& origin, Claim claim) const {
   if (!GUARD("proof.bound", clock_.SinceBoot() - sent_ <= bound_)) {
     return absl::UnavailableError("the store acknowledged no commit of ours recently");
   }
+  if (!GUARD("proof.after-rows", sent_ > seen)) {
+    return absl::UnavailableError("the synchronous standby may lack the newest records");
+  }
   return absl::OkStatus();
 }
 
@@ -84,19 +87,45 @@ absl::Status Proof::Check(const Origin& origin, Claim claim) const {
 }
 
 void Proof::Ask(const Origin& origin, Asker asker, Claim claim) {
+  AnswerOrQueue({origin, claim, std::move(asker), clock_.SinceBoot() + kProofRetryWindow});
+}
+
+void Proof::AskReplicated(const Origin& origin, Duration seen, Asker asker) {
+  bool has_no_standby = false;
+  {
+    MutexLock lock(mutex_);
+    has_no_standby = without_standby_ == origin;
+  }
+  if (GUARD("proof.standby", has_no_standby)) {
+    return asker(absl::OkStatus());
+  }
+  AnswerOrQueue(
+      {origin, Claim::kPrimary, std::move(asker), clock_.SinceBoot() + kProofRetryWindow, seen});
+}
+
+void Proof::NoteCatchUp(const Origin& origin, bool may_have_standby) {
+  MutexLock lock(mutex_);
+  if (may_have_standby) {
+    without_standby_.reset();
+  } else {
+    without_standby_ = origin;
+  }
+}
+
+void Proof::AnswerOrQueue(Waiting waiting) {
   absl::Status now;
   {
     MutexLock lock(mutex_);
-    now = CheckLocked(origin, claim);
-    if (!now.ok() && !IsOpposed(claim)) {
-      waiting_.push_back({origin, claim, std::move(asker), clock_.SinceBoot() + kProofRetryWindow});
+    now = CheckLocked(waiting.origin, waiting.claim, waiting.seen);
+    if (!now.ok() && !IsOpposed(waiting.claim)) {
+      waiting_.push_back(std::move(waiting));
       if (on_wanted_) {
         on_wanted_();
       }
       return;
     }
   }
-  asker(now);
+  waiting.asker(now);
 }
 
 void Proof::SetOnWanted(std::function<void()> on_wanted) {

@@ -5,6 +5,9 @@
 // decision rests on a flight that was answered by the life of the store that acknowledged a commit
 // of ours (a heartbeat, or any append) that was sent within the last second. With a synchronous
 // standby, every other read does too. What that bounds: docs/reference/guarantees.md, P2 and P5.
+//
+// A commit also shows that the standby has the rows that were seen before it was sent
+// (docs/internals/commit-outcomes.md#commits-that-wait-for-a-standby).
 
 #pragma once
 
@@ -50,6 +53,12 @@ class Proof {
   // Calls `asker` with Check, at once if that is ok, else after the next commit: a heartbeat that
   // came late is no reason to deny. For two seconds it also waits past commits that are too old.
   void Ask(const Origin& origin, Asker asker, Claim claim = Claim::kPrimaryAndUnopposed);
+  // Asks whether no failover to a synchronous standby can take back the rows that `origin` had at
+  // the boot time `seen`. It works as Ask for kPrimary, but the commit must have been sent later.
+  // It needs none if the last catch-up has found that `origin` has no such standby.
+  void AskReplicated(const Origin& origin, Duration seen, Asker asker);
+  void NoteCatchUp(const Origin& origin, bool may_have_standby);
+
   // Called when somebody waits for a commit, under a lock: it must not call back. Not called any
   // more once another one was set.
   void SetOnWanted(std::function<void()> on_wanted);
@@ -66,10 +75,12 @@ class Proof {
     Claim claim;
     Asker asker;
     Duration retry_until;
+    Duration seen = Duration::min();
   };
 
+  void AnswerOrQueue(Waiting waiting);
   bool IsOpposed(Claim claim) const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  absl::Status CheckLocked(const Origin& origin, Claim claim) const
+  absl::Status CheckLocked(const Origin& origin, Claim claim, Duration seen = Duration::min()) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const Duration bound_;
@@ -78,6 +89,7 @@ class Proof {
   std::function<void()> on_wanted_ ABSL_GUARDED_BY(mutex_);
   std::optional<Origin> origin_ ABSL_GUARDED_BY(mutex_);
   Duration sent_ ABSL_GUARDED_BY(mutex_) = Duration::zero();
+  std::optional<Origin> without_standby_ ABSL_GUARDED_BY(mutex_);
   absl::Status objection_ ABSL_GUARDED_BY(mutex_);
   std::vector<Waiting> waiting_ ABSL_GUARDED_BY(mutex_);
 };

@@ -168,6 +168,9 @@ Coalescer::Landing Coalescer::LandingOf(std::uint64_t flight, ViewPtr asked,
       news.origin,
       std::move(asked),
       {GUARD("coalescer.store-clock", !news.clock) ? SystemClock().Now() : *news.clock, flight}};
+  if (options().proof != nullptr) {
+    options().proof->NoteCatchUp(news.origin, news.needs_proof);
+  }
   landing.lacks_proof = GUARD_AGAINST("coalescer.former-primary", news.needs_proof) &&
                         options().proof != nullptr &&
                         !options().proof->Check(news.origin, Proof::Claim::kPrimary).ok();

@@ -101,6 +101,7 @@ class Runtime {
   Lane& main() { return main_; }
   Lane& audit() { return audit_; }
   Committer& committer() { return committer_; }
+  Proof& proof() { return proof_; }
   Heartbeat& heartbeat() { return heartbeat_; }
   TrustedClock& clock() { return clock_; }
   Snapshots* snapshots() { return snapshots_.get(); }  // Null if there are none.

@@ -242,12 +242,14 @@ bool Follower::Adopt(const Origin& origin, const Cursors& compared,
       return false;
     }
     judges_origin_ = true;
-    origin_ = origin;
-    if (differing.empty()) {
-      return true;
+    if (!differing.empty()) {
+      ForgetDiverged(differing);  // First, so that no view has lost rows under the new origin.
+      on_rebuild = on_rebuild_;
     }
-    ForgetDiverged(differing);
-    on_rebuild = on_rebuild_;
+    origin_ = origin;
+    if (view()->origin != origin) {
+      Publish();
+    }
   }
   if (on_rebuild) {
     on_rebuild();
@@ -334,6 +336,8 @@ void Follower::ForgetDiverged(std::span<const StreamId> streams) {
 
 void Follower::Publish() {
   View view;
+  view.origin = origin_;
+  view.published = SystemClock().SinceBoot();
   for (FollowedStream& followed : streams_) {
     if (followed.changed) {
       // A stopped stream keeps its last good image: Apply left the state as it was.

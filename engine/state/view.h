@@ -62,6 +62,9 @@ struct View {
   // Unless it is Ok, the store may be another one, and nothing is served or written
   // (Follower::SetStoreCheck).
   absl::Status refusal = absl::OkStatus();
+  // The incarnation that has all its rows. It is empty until the history has been confirmed.
+  std::optional<Origin> origin = {};
+  Duration published = {};  // By Clock::SinceBoot.
 
   // Null when the stream is not followed.
   const StreamView* Find(StreamId stream) const;

@@ -6,6 +6,13 @@
 namespace engine::inline libhalo {
 namespace {
 
+void AfterReplication(StoreCore& core, const View& view, Proof::Asker then) {
+  if (!view.origin) {
+    return then(absl::UnavailableError("the store's history has not been confirmed yet"));
+  }
+  core.runtime().proof().AskReplicated(*view.origin, view.published, std::move(then));
+}
+
 class FetchCall final : public Call {
  public:
   FetchCall(StoreCore& core, FetchRequest request, Store::Callback<absl::StatusOr<Fetched>> done)
@@ -44,10 +51,15 @@ class FetchCall final : public Call {
     if (has_ended()) {
       return;
     }
-    EndAttempt(CatchOutOfMemory([this]() -> absl::Status {
-      ASSIGN_OR_RETURN(fetched_.records, request_.read_records(*fetched_.view));
+    const ViewPtr view = fetched_.view;
+    const absl::Status status = CatchOutOfMemory([&]() -> absl::Status {
+      ASSIGN_OR_RETURN(fetched_.records, request_.read_records(*view));
       return absl::OkStatus();
-    }));
+    });
+    if (!status.ok() || fetched_.records.empty()) {
+      return EndAttempt(status);
+    }
+    AfterReplication(core_, *view, std::bind_front(&FetchCall::EndAttempt, Self()));
   }
 
   void Finish(const absl::Status& status) override {
@@ -128,6 +140,14 @@ absl::StatusOr<Fetched> FetchAndWait(StoreCore& core, FetchRequest request) {
     }
   }
   return Await<Fetched>([&](auto done) { Fetch(core, std::move(request), std::move(done)); });
+}
+
+absl::Status AwaitReplication(StoreCore& core, const View& view) {
+  const auto replicated = std::make_shared<Awaited<bool>>();
+  AfterReplication(core, view, [replicated](const absl::Status& status) {
+    replicated->Set(status.ok() ? absl::StatusOr<bool>(true) : status);
+  });
+  return replicated->Take().status();
 }
 
 absl::Status FetchAndRead(StoreCore& core, Deadline deadline, LongRead read) {

@@ -12,7 +12,8 @@ struct FetchRequest {
   Freshness freshness = Freshness::kLatest;
   // Whether the first attempt may take the last view, whatever `freshness` says.
   bool tries_last_view = false;
-  // Optional. It reads a page on one of StoreCore::readers, and may outlast the call.
+  // Optional. It reads a page on one of StoreCore::readers, and may outlast the call. Before it
+  // returns any record, the call waits as AwaitReplication does.
   std::function<absl::StatusOr<std::vector<Record>>(const View& view)> read_records = {};
   std::stop_token stop = {};
 };
@@ -26,6 +27,10 @@ struct Fetched {
 void Fetch(StoreCore& core, FetchRequest request, Store::Callback<absl::StatusOr<Fetched>> done);
 
 absl::StatusOr<Fetched> FetchAndWait(StoreCore& core, FetchRequest request);
+
+// Blocks until no failover to a synchronous standby can take back a record of the view. That takes
+// no time without such a standby, and otherwise one commit at most. Fails with kUnavailable.
+absl::Status AwaitReplication(StoreCore& core, const View& view);
 
 // Runs `read` on this thread with the latest view, and repeats it and fails as a Call does. So a
 // long read takes no thread that subscribers need. `read` must return soon after `has_ended` is

@@ -48,10 +48,11 @@ struct NextPage {
     // StateTable does, because another process may have purged the records that the cache has.
     // So does one at the start, whose checkpoint would also fit the records of another store.
     const StreamId first = streams[0].id();
-    request.tries_last_view =
-        streams.size() == 1 && GUARD("library.purge-seen", streams[0].definition().holds_events) &&
-        after.Of(first) != Checkpoint() &&
-        after.Of(first).position() < request.lane.Last()->Find(first)->position;
+    const ViewPtr last = request.lane.Last();
+    request.tries_last_view = streams.size() == 1 &&
+                              GUARD("library.purge-seen", streams[0].definition().holds_events) &&
+                              last->origin.has_value() && after.Of(first) != Checkpoint() &&
+                              after.Of(first).position() < last->Find(first)->position;
     request.read_records = [*this, deadline = request.deadline](const View& view) {
       return ReadPage(core, view, streams, after, deadline);
     };

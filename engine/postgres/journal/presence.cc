@@ -21,6 +21,10 @@ namespace {
 constexpr Duration kPresenceLockTimeout = std::chrono::seconds(1);
 constexpr int kPingStandbyNames = kInRecovery + 1;
 
+// Postgres waits for the standby only if a transaction has written to its log, as this lock does.
+const Statement& kLockBeatSql = *new Statement{
+    "", "select 1 from halo_beats where at = $1::timestamptz and replica = $2::text for update"};
+
 }  // namespace
 
 void PostgresPresence::AddRestoreCheck(const EpochStatements& epochs, std::vector<Step>& steps) {
@@ -103,6 +107,24 @@ absl::StatusOr<Pulse> PostgresPresence::Exchange(const Replica& self, Deadline d
   }
   AddToPulse(written.results[kAllBeats], pulse);
   return pulse;
+}
+
+absl::StatusOr<Origin> PostgresPresence::CommitEmpty(Deadline deadline) {
+  Params beat;
+  {
+    MutexLock lock(mutex_);
+    if (!last_beat_) {
+      return absl::FailedPreconditionError("no heartbeat has been acknowledged yet");
+    }
+    beat.Time(last_beat_->at).Text(last_beat_->replica);
+  }
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kLease, deadline));
+  ASSIGN_OR_RETURN(const Written written,
+                   Write(lease, {{kLockBeatSql, std::move(beat)}}, deadline));
+  if (written.results[0].rows() == 0) {
+    return absl::FailedPreconditionError("the database lacks the last heartbeat");
+  }
+  return written.life.origin;
 }
 
 absl::StatusOr<std::string> PostgresPresence::ReadLocation(Deadline deadline) {

@@ -5,6 +5,7 @@
 
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
+#include "engine/store/fetch.h"
 #include "engine/store/jobs/retried_work.h"
 #include "engine/store/write.h"
 
@@ -68,6 +69,7 @@ class DueRows final : public RetriedWork {
     // Failed rows get writes of their own, and only while no other row is due.
     const Deadline retry = due.empty() ? ChooseRetries(due) : Deadline::Infinite();
     if (!due.empty()) {
+      RETURN_IF_ERROR(AwaitReplication(core(), view));
       RETURN_IF_ERROR(Commit(due, term));
       return JobWait();
     }

@@ -1,6 +1,7 @@
 #include "engine/store/jobs/retried_work.h"
 
 #include "engine/base/guard.h"
+#include "engine/store/fetch.h"
 #include "engine/tables/disk/disk_store.h"
 #include "engine/tables/user_code.h"
 
@@ -12,6 +13,24 @@ bool IsLocalFault(const absl::Status& failure) {
 
 absl::Status RetriedWork::CheckPause(const JobOptions& options) {
   return CheckTimeout(options.longest_pause, "longest_pause");
+}
+
+void RetriedWork::BeginTerm() {
+  pause_.reset();
+  has_caught_up_ = false;
+}
+
+// A new leader's last view may lack the last commit of the leader before it.
+absl::StatusOr<JobWait> RetriedWork::CatchUpAndAttempt(ViewPtr view, Term& term) {
+  RETURN_IF_ERROR(CheckHealthy(*view));
+  if (!has_caught_up_) {
+    ASSIGN_OR_RETURN(
+        const Fetched latest,
+        FetchAndWait(core_, {core_.runtime().main(), Deadline::After(kJobWriteTimeout)}));
+    view = latest.view;
+    has_caught_up_ = true;
+  }
+  return Attempt(*view, term);
 }
 
 std::optional<JobWait> RetriedWork::Step(LeasedJob& job, Term& term) {
@@ -28,8 +47,7 @@ std::optional<JobWait> RetriedWork::Step(LeasedJob& job, Term& term) {
     }
   }
   pause_.reset();
-  const absl::Status health = CheckHealthy(*view);
-  const absl::StatusOr<JobWait> wait = health.ok() ? Attempt(*view, term) : health;
+  const absl::StatusOr<JobWait> wait = CatchUpAndAttempt(view, term);
   if (wait.ok()) {
     pace_.NoteProgress();
     job.Report(term, status());

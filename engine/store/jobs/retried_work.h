@@ -20,7 +20,7 @@ class RetriedWork : public JobWork {
   // Fails with kInvalidArgument.
   static absl::Status CheckPause(const JobOptions& options);
 
-  void BeginTerm() override { pause_.reset(); }
+  void BeginTerm() override;
   std::optional<JobWait> Step(LeasedJob& job, Term& term) final;
 
  protected:
@@ -44,10 +44,13 @@ class RetriedWork : public JobWork {
     MergedCheckpoint place;
   };
 
+  absl::StatusOr<JobWait> CatchUpAndAttempt(ViewPtr view, Term& term);
+
   StoreCore& core_;
   const JobOptions options_;
   JobPace pace_;
   std::optional<Pause> pause_;
+  bool has_caught_up_ = false;  // It has done so in this term.
 };
 
 // Whether a failure of ViewReader::Decide lies with this process, and not with the event or row.

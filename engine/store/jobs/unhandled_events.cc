@@ -1,7 +1,10 @@
 #include "engine/store/jobs/unhandled_events.h"
 
+#include <algorithm>
+
 #include "engine/base/guard.h"
 #include "engine/store/call.h"
+#include "engine/store/fetch.h"
 #include "engine/store/subscription.h"
 #include "engine/tables/table_image.h"
 
@@ -30,6 +33,12 @@ absl::StatusOr<const std::vector<Record>*> UnhandledEvents::After(
     events_.clear();
   }
   if (events_.empty()) {
+    const auto has_more = [&](const Stream& stream) {
+      return after.Of(stream.id()).position() < view.Find(stream.id())->position;
+    };
+    if (std::ranges::any_of(streams, has_more)) {
+      RETURN_IF_ERROR(AwaitReplication(core, view));
+    }
     RETURN_IF_ERROR(CatchOutOfMemory([&]() -> absl::Status {
       ASSIGN_OR_RETURN(events_, ReadPage(core, view, streams, after, core.NewDeadline()));
       return absl::OkStatus();

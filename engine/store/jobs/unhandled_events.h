@@ -13,7 +13,8 @@ std::vector<std::uint64_t> HistoriesOf(const std::vector<Stream>& streams, const
 // One thread at a time.
 class UnhandledEvents {
  public:
-  // Returns the events that follow `after` in the history of `view`. Fails as ReadPage does.
+  // Returns the events that follow `after` in the history of `view`. It blocks and fails as
+  // ReadPage and AwaitReplication do.
   absl::StatusOr<const std::vector<Record>*> After(const MergedCheckpoint& after, StoreCore& core,
                                                    const View& view,
                                                    const std::vector<Stream>& streams);

@@ -109,6 +109,35 @@ TEST_F(ProofTest, WaitsForTheNextCommitAfterLateOnes) {
   EXPECT_THAT(told, testing::ElementsAre(absl::OkStatus()));
 }
 
+TEST_F(ProofTest, RowsAreReplicatedOnceACommitThatWasSentAfterThemIsAcknowledged) {
+  const Duration before = clock_.SinceBoot();
+  proof_.Acknowledged(ours_, before);
+  clock_.Advance(std::chrono::milliseconds(1));
+  const Duration seen = clock_.SinceBoot();
+  const auto told = std::make_shared<std::vector<bool>>();
+  const auto tell = [told](const absl::Status& status) { told->push_back(status.ok()); };
+  proof_.AskReplicated(ours_, seen, tell);
+  proof_.Acknowledged(ours_, before);
+  EXPECT_THAT(*told, testing::IsEmpty());
+  proof_.AskReplicated(other_, seen, tell);
+  clock_.Advance(std::chrono::milliseconds(1));
+  proof_.Acknowledged(ours_, clock_.SinceBoot());
+  proof_.AskReplicated(ours_, seen, tell);
+  EXPECT_THAT(*told, testing::ElementsAre(true, false, true));
+}
+
+TEST_F(ProofTest, OnlyTheRowsOfAServerWithoutAStandbyNeedNoCommit) {
+  const auto told = std::make_shared<int>(0);
+  const auto tell = [told](const absl::Status& /*status*/) { ++*told; };
+  proof_.NoteCatchUp(ours_, /*may_have_standby=*/false);
+  proof_.AskReplicated(ours_, clock_.SinceBoot(), tell);
+  EXPECT_EQ(*told, 1);
+  proof_.AskReplicated(other_, clock_.SinceBoot(), tell);
+  proof_.NoteCatchUp(ours_, /*may_have_standby=*/true);
+  proof_.AskReplicated(ours_, clock_.SinceBoot(), tell);
+  EXPECT_EQ(*told, 1);
+}
+
 TEST_F(ProofTest, FailsWhenEveryCommitIsLate) {
   const auto told = std::make_shared<absl::Status>();
   proof_.Ask(ours_, [told](const absl::Status& status) { *told = status; });
