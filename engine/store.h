@@ -436,6 +436,7 @@ class Store {
   // second, and then fail with kCancelled, or with kUnknown if they may be committing. It returns
   // when their callbacks have run, unless a callback has called it. From then on the store gives up
   // on a database that is silent for half a second, so destroying it and its jobs is quick.
+  // An outbox still commits what its function has sent, and destroying the job waits for that.
   void Stop();
 
   // Returns the id that the store got with its first write, or an empty text before that. Backups

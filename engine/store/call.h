@@ -22,6 +22,8 @@ class Call : public std::enable_shared_from_this<Call> {
 
   // A request to `stop` ends the call with kCancelled.
   void Start(const std::stop_token& stop = {});
+  // Makes one attempt although the timers have stopped. That must end by its deadline on its own.
+  void StartAfterStop() { Attempt(); }
 
  protected:
   // No attempt begins after `deadline`, and one that is under way is abandoned `grace` later.

@@ -225,11 +225,12 @@ void StartWrite(StoreCore& core, const TypelessWrite& write, const WriteOptions&
 
 absl::StatusOr<WriteResult> CommitWrite(StoreCore& core,
                                         absl::FunctionRef<absl::Status(ViewReader& state)> body,
-                                        const WriteOptions& options) {
+                                        const WriteOptions& options, AfterStop after_stop) {
   const WriteSteps steps{
       [body](ViewReader& state, std::optional<std::string>& /*result*/) { return body(state); }};
   return Await<WriteResult>([&](WriteCallback done) {
-    std::make_shared<WriteCall>(core, steps, options, std::move(done))->Start();
+    const auto call = std::make_shared<WriteCall>(core, steps, options, std::move(done));
+    after_stop == AfterStop::kTriesOnce ? call->StartAfterStop() : call->Start();
   });
 }
 

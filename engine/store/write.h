@@ -7,9 +7,13 @@
 
 namespace engine::inline libhalo {
 
+// kTriesOnce is only for a store that has stopped.
+enum class AfterStop { kIsRefused, kTriesOnce };
+
 // Works as Store::Write.
 absl::StatusOr<WriteResult> CommitWrite(StoreCore& core,
                                         absl::FunctionRef<absl::Status(ViewReader& state)> body,
-                                        const WriteOptions& options);
+                                        const WriteOptions& options,
+                                        AfterStop after_stop = AfterStop::kIsRefused);
 
 }  // namespace engine::inline libhalo

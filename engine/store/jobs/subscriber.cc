@@ -16,6 +16,8 @@ namespace {
 
 // An outbox that sends single events commits its checkpoint after this time.
 constexpr Duration kSendingTime = std::chrono::seconds(1);
+// The destruction of an outbox waits for the commit that it makes after Store::Stop.
+constexpr Duration kLastCommitTimeout = std::chrono::seconds(1);
 constexpr Duration kLongestIdleWait = std::chrono::hours(1);
 constexpr std::size_t kCheckpointBytes = RowCost(128, 64);
 constexpr std::size_t kParkedErrorBytes = 4096;
@@ -151,8 +153,14 @@ class Subscriber final : public RetriedWork {
       }
       return count == 0 ? absl::OkStatus() : stored_.Put(state, done);
     };
-    return CommitWrite(core(), body, {.fence = page.term.fence(), .timeout = kJobWriteTimeout})
-        .status();
+    WriteOptions fenced = {.fence = page.term.fence(), .timeout = kJobWriteTimeout};
+    absl::Status status = CommitWrite(core(), body, fenced).status();
+    if (status.ok() || function_.react || !core().timers().is_stopped()) {
+      return status;
+    }
+    // The next leader would send these events again. The lease is released only after this step.
+    fenced.timeout = kLastCommitTimeout;
+    return CommitWrite(core(), body, fenced, AfterStop::kTriesOnce).status();
   }
 
   bool MustPark(const Record& event) const {

@@ -163,6 +163,74 @@ TEST_F(LibraryTest, WriteThatIsStoppedDuringItsCommitHasAnUnknownOutcome) {
   EXPECT_EQ(OpenPeer()->Read(kAccounts, "a").value(), 1);
 }
 
+TEST_F(LibraryTest, AStoppedOutboxCommitsWhatItHasSentHoweverLongItsLastCallTakes) {
+  ASSERT_OK(Commit(*store, Changes(5, kNotes.Append("1"))));
+  std::atomic<int> sending = 0;
+  std::atomic<bool> is_stopped = false;
+  const auto outlast_stop = [&] {
+    ++sending;
+    support::WaitFor([&] { return is_stopped.load(); }, support::Soon());
+    return absl::OkStatus();
+  };
+  const auto send_one = [&](const Record& event, Term& /*term*/) {
+    return event.position == Position{3} ? outlast_stop() : absl::OkStatus();
+  };
+  const auto fail_third = [&](const Record& event, Term& term) {
+    RETURN_IF_ERROR(send_one(event, term));
+    return event.position == Position{3} ? absl::AbortedError("not sent") : absl::OkStatus();
+  };
+  const auto send_page = [&](const std::vector<Record>&, Term&) { return outlast_stop(); };
+  std::vector<std::unique_ptr<Job>> jobs;
+  jobs.push_back(store->RunOutbox("events", kNotes, send_one).value());
+  jobs.push_back(store->RunOutbox("failing", kNotes, fail_third).value());
+  jobs.push_back(store->RunOutbox("pages", kNotes, send_page).value());
+  ASSERT_TRUE(support::WaitFor([&] { return sending == 3; }, support::Soon()));
+  store->Stop();
+  is_stopped = true;
+  jobs.clear();
+  const auto peer = OpenPeer();
+  EXPECT_EQ(peer->JobCheckpoint("events", kNotes).value().position(), Position{3});
+  EXPECT_EQ(peer->JobCheckpoint("failing", kNotes).value().position(), Position{2});
+  EXPECT_EQ(peer->JobCheckpoint("pages", kNotes).value().position(), Position{5});
+}
+
+TEST_F(LibraryOutageTest, AStoppedOutboxGivesItsLastCommitUpWhileTheDatabaseIsSilent) {
+  ASSERT_OK(Commit(*store, {kNotes.Append("1")}));
+  std::atomic<bool> is_stopped = false;
+  const auto job = store->RunOutbox("mail", kNotes, [&](const Record& /*event*/, Term& /*term*/) {
+    proxy->Hold(support::FaultProxy::Direction::kBoth);
+    store->Stop();
+    is_stopped = true;
+    return absl::OkStatus();
+  });
+  EXPECT_TRUE(support::WaitFor([&] { return is_stopped.load(); }, support::Soon()));
+}
+
+TEST_F(LibraryTest, TheNextLeaderRepeatsNothingAlthoughItHadNotSeenTheLastCheckpoint) {
+  std::atomic<int> sent = 0;
+  std::atomic<bool> is_sending = false;
+  const auto send = [&](const Record& /*event*/, Term& term) {
+    if (++sent == 1) {
+      is_sending = true;
+      term.WaitUntilEnded(support::Soon());
+    }
+    return absl::OkStatus();
+  };
+  ASSERT_OK(Commit(*store, {kNotes.Append("1")}));
+  const auto peer = OpenPeer();
+  auto job = peer->RunOutbox("mail", kNotes, send).value();
+  ASSERT_TRUE(support::WaitFor([&] { return is_sending.load(); }, support::Soon()));
+  ASSERT_OK(store->Read(kAccounts, "a"));
+  job.reset();
+  job = store->RunOutbox("mail", kNotes, send).value();
+  const auto is_idle = [this] {
+    const ViewPtr view = RuntimeOf(*store).main().Last();
+    return StoreInternals::CoreOf(*store).jobs().StatusIfCaughtUp(*view).has_value();
+  };
+  ASSERT_TRUE(support::WaitFor(is_idle, support::Soon()));
+  EXPECT_EQ(sent, 1);
+}
+
 TEST(LibraryStopTest, ACallbackThatAlwaysBeginsAnotherCallBlocksNeitherStopNorDestruction) {
   std::function<void()> again;
   auto store = Store::Open(":memory:", {kAccounts}).value();
