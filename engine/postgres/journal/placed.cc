@@ -52,7 +52,10 @@ class PostgresPlacedTransaction final : public PlacedTransaction {
     std::vector<Step> call;
     call.push_back({context_.statements.place, Arguments(*lease, placing, deadline)});
     const RunOutcome run = lease->Run(call, deadline);
-    // Any error can have come after the first of the procedure's two commits.
+    if (run.sqlstate == "2D000") {
+      return {{CommitOutcome::Kind::kFailed, run.status}};  // The procedure may not commit at all.
+    }
+    // Any other error can have come after the first of the procedure's two commits.
     PlacedOutcome outcome = run.results.empty()
                                 ? PlacedOutcome{UnknownOutcome(MessageOf(run.status))}
                                 : Conclude(*lease, run.results[0], placing, sent);

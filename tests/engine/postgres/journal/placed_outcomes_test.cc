@@ -45,6 +45,14 @@ class PlacedOutcomesTest : public PlacedRowsTest {
   std::unique_ptr<support::FaultProxy> proxy_;
 };
 
+TEST_F(PlacedOutcomesTest, AProcedureThatMayNotCommitHasFailedAndSaysWhy) {
+  Run("alter routine halo_place set search_path = public");
+  const CommitOutcome outcome = Call(writer()).Add(kThings, "key", "refused").Commit().commit;
+  EXPECT_EQ(outcome.kind, Kind::kFailed);
+  EXPECT_THAT(outcome.why.ToString(), testing::HasSubstr("was altered with SET"));
+  EXPECT_EQ(Value("select count(*) from halo_journal"), "1");
+}
+
 TEST_F(PlacedOutcomesTest, AConflictFailsAndBringsTheNews) {
   Call call(writer());
   ASSERT_OK(Place(other()));
