@@ -96,8 +96,11 @@ void JudgeSettings(const Inspection& found, Findings& findings) {
 }
 
 void JudgeRights(const Inspection& found, Findings& findings) {
-  const char* grant = findings.Either("Run `halo-server migrate --grant-to ROLE` as the owner.",
-                                      "Grant that to the program's role, as the tables' owner.");
+  const char* grant = findings.Either(
+      "If servers use this role, run `halo-server migrate --grant-to ROLE` as the owner. A role "
+      "that only reads needs none of that.",
+      "If the program uses this role, grant that as the tables' owner. A role that only reads "
+      "needs none of it.");
   const std::pair<bool, Finding> rules[] = {
       {!found.missing_rights.empty(),
        {Grade::kFail, "rights", "the role lacks " + JoinTexts(found.missing_rights, ", "), grant}},

@@ -19,6 +19,7 @@
 #include "engine/base/status_message.h"
 #include "engine/sqlite/directory.h"
 #include "engine/sqlite/load.h"
+#include "engine/sqlite/moved_mark.h"
 #include "engine/sqlite/wal_reset.h"
 #include "engine/state/follower.h"
 #include "projections/all.h"
@@ -186,6 +187,10 @@ StoreAccess CheckDataDirectory(const std::string& dir, Findings& findings) {
     findings.Fail("journal", dir + " holds no Halo store",
                   "Check the path. The files of Halos' own server need `halo-server import`.");
     return {};
+  }
+  if (const absl::Status present = engine::sqlite::CheckNotMoved(dir); !present.ok()) {
+    findings.Fail("journal", engine::MessageOf(present),
+                  "Delete it once the new store has a backup, because no erasure reaches it.");
   }
   CheckOwners(dir, findings);
   // CheckJournal reports a store that cannot be read.

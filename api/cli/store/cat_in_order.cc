@@ -50,7 +50,8 @@ class OrderedStreams {
     }
     if (made.rows_.checkpoint() != after) {
       return absl::InvalidArgumentError(
-          "the checkpoint has a place in a stream that this command does not read");
+          "the checkpoint has a place in a stream that this command does not read; name that in "
+          "--stream, let the role read it, or begin again from the start");
     }
     return made;
   }

@@ -278,9 +278,15 @@ absl::Status MirrorEvents(const EventMirrorFlags& flags, Format /*format*/, std:
   FollowedStore store(flags.store);
   EventMirror mirror(flags, store, std::move(target));
   engine::Duration pause = {};
+  bool has_warned = false;
   const auto catch_up = [&] {
     RETURN_IF_ERROR(mirror.CatchUp());
     pause = {};
+    // A mirror that never ends has no exit code that could tell of this.
+    if (const absl::Status fitted = mirror.CheckAllFitted();
+        !fitted.ok() && !flags.once && !std::exchange(has_warned, true)) {
+      std::cerr << "warning: " << engine::MessageOf(fitted) << "\n";
+    }
     return absl::OkStatus();
   };
   while (true) {

@@ -228,7 +228,7 @@ void BindRecords(Command& command, bool is_tail) {
 
 void AddJournalExport(Command& journal) {
   Command& exported = journal.AddCommand(
-      "export", "write a stream's records to a file, nothing masked",
+      "export", "write a stream's records to a file; only persons' keys are withheld",
       "halo journal export --data-dir ./halo-data --stream resources --file resources.jsonl");
   auto& flags = exported.Bind(JournalExport);
   AddStorageFlags(exported, flags.store);

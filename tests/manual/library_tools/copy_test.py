@@ -99,6 +99,7 @@ class CopyTest(StoreCase):
             AT_COMMIT, "perform pg_terminate_backend(pg_backend_pid()), pg_sleep(60)")
         self.assert_fails("halo store reclaim", *copy(source, cutting))
         self.assert_fails("has moved", "shop", source.where)
+        self.assert_fails("has moved", "halo", "doctor", *source.flags)
 
     def test_a_write_during_the_move_of_a_database_fails_the_move(self):
         source = self.empty_stores()[1]

@@ -63,6 +63,10 @@ class MirrorSchemaTest(StoreCase):
         output(*self.mirror(self.new, "--once"))
         self.assertEqual(self.rows(), [[DISCOUNTED, None], [REFUNDED, None]])
 
+    def test_a_running_mirror_warns_that_its_schema_is_behind(self):
+        running = self.start(*self.mirror(self.old), stderr=subprocess.PIPE)
+        self.assertIn("warning: the schema does not fit 2 of", running.stderr.readline())
+
     def test_of_two_mirrors_the_later_one_decides(self):
         run(*self.mirror(self.old, "--once"))
         self.start(*self.mirror(self.old))

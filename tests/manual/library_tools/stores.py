@@ -86,10 +86,11 @@ class StoreCase(unittest.TestCase):
             output("shop", where, text="fill\n")
         return directory, database
 
-    def start(self, program: str, *words: object) -> subprocess.Popen[str]:
+    def start(self, program: str, *words: object,
+              stderr: int | None = None) -> subprocess.Popen[str]:
         process = self.cleanup.enter_context(subprocess.Popen(
             [PROGRAMS[program], *map(str, words)], stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE, text=True))
+            stdout=subprocess.PIPE, stderr=stderr, text=True))
         self.cleanup.callback(process.kill)
         return process
 
