@@ -175,6 +175,9 @@ class ChartPodsTest(unittest.TestCase):
                 server = database | {"database": database["database"] | more} if more else {}
                 objects = render({"server": server, "networkPolicy": {"enabled": False}},
                                  flags=INSTALLING)
+                # An empty database fails a sync, and Argo CD then deletes each hook of that policy.
+                (mark,) = (one for name, one in objects.items() if name.endswith("-installed"))
+                self.assertNotRegex(str(mark["metadata"]["annotations"]), "(?i)hook-?failed")
                 around = self.namespace.empty_database(objects)
                 sync(objects, around)
                 sync(objects, around, "post-install,post-upgrade")

@@ -12,7 +12,8 @@ mark after the first sync that succeeds.
 {{- $mark := $h.names.installed }}
 {{- $marks := dict }}
 {{- if and $creator (not $seesCluster) }}
-  {{- $after := dict "helm.sh/hook" "post-install,post-upgrade" "helm.sh/hook-delete-policy" "hook-failed" }}
+  {{- /* With hook-failed, Argo CD would delete the mark whenever any part of a sync fails. */}}
+  {{- $after := dict "helm.sh/hook" "post-install,post-upgrade" "helm.sh/hook-delete-policy" "before-hook-creation" }}
   {{- if eq $creator "new-store" }}
     {{- $_ := set $after "argocd.argoproj.io/hook" "PostSync" }}
   {{- end }}
