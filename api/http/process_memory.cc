@@ -13,6 +13,9 @@
 namespace api {
 namespace {
 
+// Each thread that a request wakes may map 32 MiB for the allocator, and 8 MiB for its stack.
+constexpr std::size_t kAddressSpaceOfWorkers = std::size_t{256} << 20;
+
 // A file that is missing, or says `max`, sets no limit.
 std::size_t FirstNumberIn(const std::string& path, std::size_t otherwise) {
   std::size_t number = 0;
@@ -62,13 +65,15 @@ std::size_t DefaultClientMemory(const std::string& root) {
   return std::clamp(limit / 8 * 3, kLeastClientMemory, MemoryBudget().total);
 }
 
+bool HasAddressSpaceForWorkers() {
+  return SpareAddressSpace() >= kAddressSpaceOfWorkers;
+}
+
 bool HasAddressSpaceForBody(std::uint64_t bytes) {
-  // Each thread that a request wakes may map 32 MiB for the allocator, and 8 MiB for its stack.
-  constexpr std::size_t kForThreads = std::size_t{256} << 20;
   // The body is copied as it grows, and others may arrive with it.
   constexpr std::size_t kCopies = 8;
   return bytes <= 2 * engine::kMaxRecordBytes ||
-         SpareAddressSpace() / kCopies >= kForThreads / kCopies + bytes;
+         SpareAddressSpace() / kCopies >= kAddressSpaceOfWorkers / kCopies + bytes;
 }
 
 }  // namespace api

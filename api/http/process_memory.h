@@ -15,8 +15,10 @@ inline constexpr std::size_t kLeastClientMemory = std::size_t{16} << 20;
 // process' control groups, in version 1 or 2. The system's files are below `root`.
 std::size_t DefaultClientMemory(const std::string& root = "");
 
-// Whether enough of RLIMIT_AS is left now. No budget can tell, because the state and each new
-// thread take far more address space than memory. It is true for the body of any one record.
+// Whether enough of RLIMIT_AS is left now for workers to take large requests side by side. No
+// budget can tell, because the state and each new thread take far more address space than memory.
+bool HasAddressSpaceForWorkers();
+// Whether enough is left for this body too. It is true for the body of any one record.
 bool HasAddressSpaceForBody(std::uint64_t bytes);
 
 }  // namespace api

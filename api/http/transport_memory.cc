@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/http/process_memory.h"
 #include "api/http/transport_connection.h"
 #include "api/http/transport_core.h"
 #include "engine/base/guard.h"
@@ -61,7 +62,8 @@ void Connection::CutOff() {
 bool TransportCore::IsFull(std::size_t bytes) const {
   const std::size_t others = request_bytes_.load(std::memory_order_relaxed);
   return parked_.load(std::memory_order_relaxed) >= options_.max_queue ||
-         (bytes > kSmallRequestBytes && others > 0 && others + bytes > options_.budget.waiting());
+         (bytes > kSmallRequestBytes && others > 0 &&
+          (others + bytes > options_.budget.waiting() || !HasAddressSpaceForWorkers()));
 }
 
 void TransportCore::CountBuffers(std::size_t before, std::size_t now) {

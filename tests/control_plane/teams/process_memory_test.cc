@@ -66,16 +66,17 @@ TEST_P(ProcessMemoryTest, LargeBodiesGetAnErrorWhereTheAddressSpaceIsShort) {
   }
   const rlimit cap{bytes, bytes};
   ASSERT_EQ(prlimit(pid, RLIMIT_AS, &cap, nullptr), 0);
-  std::string numbers(8'000'001, ',');
-  for (std::size_t at = 0; at < numbers.size(); at += 2) {
-    numbers[at] = '0';
-  }
-  const std::string body = R"({"spec":{"a":[)" + numbers + "]}}";
-  {
+  for (const std::size_t size : {8'000'001U, 2'000'001U, 200'001U}) {
+    std::string numbers(size, ',');
+    for (std::size_t at = 0; at < numbers.size(); at += 2) {
+      numbers[at] = '0';
+    }
+    // A body that is parsed gets 400, because it has no name.
+    const std::string body = R"({"spec":{"a":[)" + numbers + "]}}";
     std::list<engine::Thread> clients;
     for (int i = 0; i < 8; ++i) {
       clients.emplace_back("client",
-                           [&] { EXPECT_THAT(StatusOfPost(body), testing::AnyOf(413, 503)); });
+                           [&] { EXPECT_THAT(StatusOfPost(body), testing::AnyOf(400, 413, 503)); });
     }
   }
   EXPECT_EQ(StatusOfPost(cluster("after")), 201) << a().server->process().Stderr();
