@@ -10,11 +10,26 @@
 
 namespace api {
 
+CacheFolder::~CacheFolder() {
+  if (lock.get() < 0 || path == directory) {
+    return;
+  }
+  const absl::StatusOr<engine::Fd> above = LockFolder(directory);
+  if (!above.ok() || !SnapshotFilesIn(directory).empty()) {
+    return;
+  }
+  std::error_code ignored;  // The next server takes over what stays.
+  for (const std::filesystem::path file : SnapshotFilesIn(path)) {
+    std::filesystem::rename(file, directory / file.filename(), ignored);
+  }
+  std::filesystem::remove(path, ignored);
+}
+
 CacheFolder TakeCacheFolder(const std::string& directory) {
   for (const std::string& path : CacheFoldersIn(directory)) {
     if (!SnapshotFilesIn(path).empty()) {
       if (absl::StatusOr<engine::Fd> lock = LockFolder(path); lock.ok()) {
-        return {path, *std::move(lock)};
+        return {directory, path, *std::move(lock)};
       }
     }
   }
@@ -22,11 +37,11 @@ CacheFolder TakeCacheFolder(const std::string& directory) {
   for (int next = 2; engine::SnapshotDirectory::Open(path).ok(); ++next) {
     absl::StatusOr<engine::Fd> lock = LockFolder(path);
     if (!absl::IsAborted(lock.status())) {
-      return {path, std::move(lock).value_or(engine::Fd())};
+      return {directory, path, std::move(lock).value_or(engine::Fd())};
     }
     path = directory + "/" + std::to_string(next);
   }
-  return {path};
+  return {directory, path, engine::Fd()};
 }
 
 std::string MakeDefaultCacheDirectory(const std::string& home, const Seal& of_cursors) {

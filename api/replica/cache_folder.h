@@ -10,8 +10,18 @@
 namespace api {
 
 struct CacheFolder {
-  std::string path;
-  engine::Fd lock = {};  // No other process takes the folder while this is open.
+  CacheFolder() = default;
+  CacheFolder(std::string in, std::string own, engine::Fd held)
+      : directory(std::move(in)), path(std::move(own)), lock(std::move(held)) {}
+  CacheFolder(CacheFolder&&) = default;
+  CacheFolder& operator=(CacheFolder&&) = default;
+  // Moves the snapshots of a subfolder into `directory`, if that is free and has none. A server of
+  // 0.7.0 looks only there, and needs their denials after a rollback.
+  ~CacheFolder();
+
+  std::string directory;
+  std::string path;  // It is `directory`, or a subfolder of it.
+  engine::Fd lock;   // No other process takes the folder while this is open.
 };
 
 // Takes `directory`, or else the first of its subfolders 2, 3 and so on that no process has locked.

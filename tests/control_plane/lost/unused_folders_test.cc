@@ -88,9 +88,12 @@ TEST_P(UnusedFoldersTest, TheFolderOfARunningServerStaysAndTheNextStartFindsTheS
   Write("cache/notes", "mine");
   Must(a().server->Stop());
   ASSERT_TRUE(Eventually([&] { return api::SnapshotFilesIn(PathOf("cache")).empty(); }));
-  Must(second.server->Stop());
+  second = {};  // It is killed.
   Start();
   EXPECT_THAT(api::SnapshotFilesIn(PathOf("cache/2")), Not(testing::IsEmpty()));
+  Must(a().server->Stop());
+  EXPECT_THAT(api::SnapshotFilesIn(PathOf("cache")), Not(testing::IsEmpty()));
+  EXPECT_FALSE(std::filesystem::exists(PathOf("cache/2")));
   EXPECT_TRUE(std::filesystem::exists(PathOf("cache/notes")));
 }
 
