@@ -29,6 +29,15 @@ void ForEachPart(Value& value, const auto& visit) {
   }
 }
 
+// Whether a field only says where a secret is, or how long it lasts, as `secretRef` and `tokenTTL`
+// do. Its value is an ordinary word or number elsewhere.
+bool DescribesSecret(std::string_view key, const engine::JsonValue& value) {
+  const std::string name = engine::LowerCase(std::string(key));
+  return (value.is_number() && !IsPasswordName(name)) || name.starts_with("existing") ||
+         std::ranges::any_of(std::array{"ref", "refs", "name", "names", "namespace", "ttl"},
+                             [&name](const char* ending) { return name.ends_with(ending); });
+}
+
 class SecretFinder {
  public:
   explicit SecretFinder(TextMask& texts) : words_(texts.words()), texts_(texts) {}
@@ -56,7 +65,7 @@ class SecretFinder {
   }
 
   void AddSecrets(const engine::JsonValue& value, const engine::JsonValue& mask,
-                  std::vector<std::string>& secrets) {
+                  const engine::JsonValue& passwords, std::vector<std::string>& secrets) {
     if (value.is_string() && mask.is_string()) {
       if (mask == kHidden) {
         secrets.emplace_back(engine::ViewOf(value));
@@ -68,7 +77,12 @@ class SecretFinder {
       }
     } else if (!mask.is_null()) {
       ForEachPart(value, [&](std::string_view key, const engine::JsonValue& part) {
-        AddSecrets(part, MaskAt(mask, key), secrets);
+        const engine::JsonValue& declared = MaskAt(passwords, key);
+        if (value.is_object() && MaskAt(mask, key).is_string() && DescribesSecret(key, part)) {
+          AddSecrets(part, MaskOf(part, declared), declared, secrets);
+        } else {
+          AddSecrets(part, MaskAt(mask, key), declared, secrets);
+        }
       });
     }
   }
@@ -178,7 +192,7 @@ std::vector<std::string> SecretsIn(const engine::JsonValue& value, const Sensiti
                                    const engine::JsonValue& passwords) {
   std::vector<std::string> secrets;
   TextMask texts(words);
-  SecretFinder(texts).AddSecrets(value, MaskOf(value, texts, passwords), secrets);
+  SecretFinder(texts).AddSecrets(value, MaskOf(value, texts, passwords), passwords, secrets);
   return secrets;
 }
 

@@ -51,7 +51,8 @@ const engine::JsonValue& MaskAt(const engine::JsonValue& mask, std::string_view 
 // Returns the value as it is shown. REQUIRES: the mask was made for this value.
 engine::JsonValue Masked(engine::JsonValue value, const engine::JsonValue& mask);
 
-// Returns the texts, and the parts of texts, that MaskOf hides.
+// Returns the texts, and the parts of texts, that MaskOf hides. It leaves out the values of fields
+// that only refer to a secret, such as `secretName`.
 std::vector<std::string> SecretsIn(const engine::JsonValue& value, const SensitiveWords& words,
                                    const engine::JsonValue& passwords = nullptr);
 

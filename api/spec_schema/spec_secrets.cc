@@ -1,5 +1,8 @@
 #include "api/spec_schema/spec_secrets.h"
 
+#include <absl/strings/str_format.h>
+#include <unicode/unistr.h>
+
 #include "api/common/quoting.h"
 #include "api/identity/base64.h"
 #include "api/spec_schema/passwords.h"
@@ -27,6 +30,19 @@ void AddBase64Forms(const std::string& secret, std::vector<std::string>& forms) 
   }
 }
 
+// Go also escapes three characters for HTML, and Python everything beyond ASCII.
+void AddJsonForms(const std::string& secret, std::vector<std::string>& forms) {
+  const std::string quoted = CanonicalJson(JsonValue(secret));
+  const std::string text = quoted.substr(1, quoted.size() - 2);
+  forms.push_back(Substitute(text, {{"&", R"(\u0026)"}, {"<", R"(\u003c)"}, {">", R"(\u003e)"}}));
+  const icu::UnicodeString units = icu::UnicodeString::fromUTF8(text);
+  std::string& ascii = forms.emplace_back();
+  for (std::int32_t at = 0; at < units.length(); ++at) {
+    const int unit = units[at];
+    ascii += unit < 0x80 ? absl::StrFormat("%c", unit) : absl::StrFormat(R"(\u%04x)", unit);
+  }
+}
+
 }  // namespace
 
 SecretValues SecretsOfSpec(const SpecSchema* schema, const JsonValue& spec,
@@ -45,6 +61,7 @@ std::vector<std::string> WithEncodings(const SecretValues& secrets) {
   for (const std::string& secret : secrets) {
     forms.push_back(PercentEncode(secret, "-_.~"));
     forms.push_back(Substitute(secret, {{"'", R"('\'')"}}));
+    AddJsonForms(secret, forms);
     // A shell drops the line feeds at the end of a value.
     const std::string trimmed = secret.substr(0, secret.find_last_not_of('\n') + 1);
     if (trimmed.size() >= schemas::kShortestKnownValue) {

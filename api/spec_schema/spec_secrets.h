@@ -28,8 +28,8 @@ SecretValues SecretsOfSpec(const SpecSchema* schema, const JsonValue& spec,
 bool MayHaveEarlierSecrets(const SpecSchema* schema, std::int64_t generation,
                            const SecretValues& present);
 
-// Returns the secrets as they are, and as a script writes them in a URL, in a shell's trace and in
-// Base64. These are the values for a TextMask.
+// Returns the secrets as they are, and as a script writes them in a URL, in JSON, in a shell's
+// trace and in Base64. These are the values for a TextMask.
 std::vector<std::string> WithEncodings(const SecretValues& secrets);
 
 }  // namespace api

@@ -165,12 +165,28 @@ schema:
   EXPECT_EQ(Sh("halo kinds get Vault -o yaml | halo kinds apply -f -"), "0 kind/Vault unchanged\n");
 }
 
+std::string MaskedForInput(const std::string& input, const std::string& output) {
+  return api::cli::adapter::MaskedOutput(
+      output, api::cli::adapter::RunSecrets().Of(
+                  input, [](const std::string& /*path*/) { return api::JsonValue(); }));
+}
+
+TEST(RunSecretsTest, ASecretIsHiddenAsGoAndPythonEscapeIt) {
+  EXPECT_EQ(MaskedForInput(R"({"password": "hush&<1>é😀"})",
+                           R"(go hush\u0026\u003c1\u003eé😀 py hush&<1>\u00e9\ud83d\ude00)"),
+            "go *** py ***");
+}
+
+TEST(RunSecretsTest, WhatOnlyRefersToASecretIsShown) {
+  const std::string input = R"({"secretRef": {"name": "orders", "kind": "Vault", "pwd": "hunter2"},
+      "existingSecret": "prod", "tokenTTL": "3600s", "maxTokens": 4096, "password": 4711})";
+  EXPECT_EQ(MaskedForInput(input, "orders Vault prod 3600s 4096 hunter2 4711"),
+            "orders Vault prod 3600s 4096 *** ***");
+}
+
 TEST(RunSecretsTest, TheBase64OfASecretIsHidden) {
   const auto masked = [](const std::string& secret, const std::string& output) {
-    const std::string input = R"({"password": ")" + secret + R"("})";
-    return api::cli::adapter::MaskedOutput(
-        output, api::cli::adapter::RunSecrets().Of(
-                    input, [](const std::string& /*path*/) { return api::JsonValue(); }));
+    return MaskedForInput(R"({"password": ")" + secret + R"("})", output);
   };
   EXPECT_EQ(masked("hunter2", "aHVudGVyMg== aHVudGVyMgo= aHVudGluZw=="), "*** *** aHVudGluZw==");
   EXPECT_EQ(masked("hunter2", "YWw6aHVudGVyMg== YW5uOmh1bnRlcjI= YW5uYTpodW50ZXIy"),
