@@ -120,12 +120,13 @@ absl::StatusOr<std::uint64_t> CopyDatabase(const CopyFlags& flags) {
     return CopyAndVerify(catalogue, flags.to, dump, &engine::Loader::Commit);
   }
   ASSIGN_OR_RETURN(const auto source, OpenStore(flags.from, Stores::kAny));
-  RETURN_IF_ERROR(
-      CheckNoReplicaRuns(*source, "so a move would lose its later writes; stop it first"));
-  // No lock keeps programs out of a database, and one may come and go during the copy.
+  constexpr char kConsequence[] = "so a move would lose its later writes; stop it first";
+  RETURN_IF_ERROR(CheckNoReplicaRuns(*source, kConsequence));
+  // No lock keeps programs out of a database, so one may start during the copy, or come and go.
   const auto never = engine::Deadline::Infinite();
   ASSIGN_OR_RETURN(const auto before, source->journal().Tails(never));
   return CopyAndVerify(catalogue, flags.to, dump, [&](engine::Loader& target) -> absl::Status {
+    RETURN_IF_ERROR(CheckNoReplicaRuns(*source, kConsequence));
     ASSIGN_OR_RETURN(const auto after, source->journal().Tails(never));
     const auto digest = &engine::StreamTail::digest;
     if (!GUARD("move.source-unchanged", std::ranges::equal(before, after, {}, digest, digest))) {

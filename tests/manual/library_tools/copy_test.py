@@ -110,6 +110,16 @@ class CopyTest(StoreCase):
         self.assertEqual(copying.wait(), 1)
         self.assertEqual(value(target, "select count(*) from halo_journal"), "0")
 
+    def test_a_program_that_starts_during_the_move_of_a_database_fails_the_move(self):
+        source = self.empty_stores()[1]
+        output("shop", source.where, text="order 01\n")
+        target = self.hooked_database(AT_INSERT, WAIT)
+        before = records(source)
+        with self.paused_copy(source, target, "--move") as copying:
+            self.tell(self.start("shop", source.where), "show")
+        self.assertEqual((copying.wait(), records(source)), (1, before))
+        self.assertEqual(value(target, "select count(*) from halo_journal"), "0")
+
     def test_a_copy_locks_out_the_same_releases(self):
         first, database = self.empty_stores()
         second, fork = self.empty_stores("second")
