@@ -6,6 +6,7 @@
 #include "engine/base/await.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/journal/stored_tails.h"
+#include "engine/sqlite/moved_mark.h"
 #include "engine/tables/metadata_log.h"
 
 namespace api::cli {
@@ -40,15 +41,19 @@ absl::Status FollowedStore::Follow(absl::FunctionRef<absl::Status()> read,
       store_.reset();  // An open snapshot would keep the server's write-ahead log growing.
     }
     engine::SleepFor(kFollowingPause);
+    // No write follows a move, so the read after this one is the last.
+    absl::Status present;
     if (!flags_.data_dir.empty()) {
+      present = engine::sqlite::CheckNotMoved(flags_.data_dir);
       std::string now = WrittenMark(flags_);
-      if (now == mark && !due.HasPassed()) {
+      if (now == mark && !due.HasPassed() && present.ok()) {
         continue;
       }
       mark = std::move(now);
       RETURN_IF_ERROR(Open());
     }
     RETURN_IF_ERROR(read());
+    RETURN_IF_ERROR(present);
     due = engine::Deadline::After(kLongestFollowingPause);
   }
   return absl::OkStatus();

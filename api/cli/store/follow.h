@@ -18,7 +18,8 @@ class FollowedStore {
   explicit FollowedStore(StorageFlags flags) : flags_(std::move(flags)) {}
 
   // Opens the store and calls `read`. It calls that again whenever the store may have more, for as
-  // long as `waits` returns true. Fails as `read` and OpenStore do, and may then be called again.
+  // long as `waits` returns true. Fails as `read` and OpenStore do, and once it has read all of a
+  // directory that has moved. It may then be called again.
   absl::Status Follow(absl::FunctionRef<absl::Status()> read, absl::FunctionRef<bool()> waits);
 
   // Returns where all streams end. It opens the store again if that has a new one, so the catalogue

@@ -101,6 +101,16 @@ class CopyTest(StoreCase):
         self.assert_fails("has moved", "shop", source.where)
         self.assert_fails("has moved", "halo", "doctor", *source.flags)
 
+    def test_a_feed_ends_when_its_directory_has_moved(self):
+        source, target = self.empty_stores()
+        output("shop", source.where, text="order 41\n")
+        feed = self.start("halo", "journal", "cat", *source.flags, "--in-order", "--follow",
+                          stderr=subprocess.PIPE)
+        self.assertIn('"text":"A"', feed.stdout.readline())
+        output(*copy(source, target))
+        self.assertIn("has moved", feed.communicate(timeout=60)[1])
+        self.assertEqual(feed.returncode, 1)
+
     def test_a_write_during_the_move_of_a_database_fails_the_move(self):
         source = self.empty_stores()[1]
         output("shop", source.where, text="order 01\n")
