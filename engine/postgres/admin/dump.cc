@@ -8,6 +8,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/postgres/admin/long_transaction.h"
 #include "engine/postgres/sql/beat_rows.h"
+#include "engine/postgres/sql/reading.h"
 #include "engine/postgres/sql/schema.h"
 
 namespace engine::postgres::inline libhalo {
@@ -64,7 +65,7 @@ absl::Status DumpSideTable(LongTransaction& transaction, const Statements& state
   // A response belongs to its rows, which are left out while they wait for their mark.
   const std::string filter =
       std::string_view(table.name) == "halo_idempotency"
-          ? " where (select halo_mark()) is null or tx <= (" + statements.last_tx.sql + ")"
+          ? " where not exists (select from halo_durable) or tx <= (" + statements.last_tx.sql + ")"
           : "";
   const std::string declare =
       absl::StrFormat("declare %1$s no scroll cursor for select %2$s from %1$s%3$s", table.name,
@@ -103,7 +104,7 @@ absl::StatusOr<DumpRemarks> DumpDatabase(const Catalogue& known, const Options& 
   ASSIGN_OR_RETURN(auto connection, ConnectForTool(options));
   LongTransaction transaction(std::move(connection));
   ASSIGN_OR_RETURN(const std::string schema, SchemaToDump(transaction.connection()));
-  const Statements statements(schema);
+  const Statements statements = StatementsFor(schema, Access::kSelecting);
   std::vector<Statement> locks = {statements.scan_lock};
   for (const SideTable& table : SideTables()) {
     const std::string name = statements.quoted_schema + "." + table.name;

@@ -29,6 +29,7 @@ class RolesTest(StoreCase):
                         "journal verify", "audit verify", "store id"):
             self.assert_same_as_owner(*command.split())
         output("halo", "journal", "diff", *self.reader, "--compare", self.store.path)
+        output("halo", "store", "copy", *self.reader, "--to-data-dir", self.folder / "fork")
         self.assert_fails("the role lacks execute", "halo", "store", "detach", "-y", *self.reader)
 
     def test_a_reading_role_follows_its_streams_with_their_metadata(self):
