@@ -127,6 +127,7 @@ absl::StatusOr<Inspection> Inspect(const Options& options) {
       best = best.ok() ? best : status;
       continue;
     }
+    (*connection)->silence_limits().patience = options.request_timeout;
     found.schema_fit = (*connection)->WithPqxx([&](pqxx::nontransaction& work) {
       return InspectSchema(**connection, work, found);
     });

@@ -10,6 +10,7 @@
 #include "engine/base/await.h"
 #include "engine/postgres/admin/dump.h"
 #include "engine/postgres/admin/foreign.h"
+#include "engine/postgres/admin/inspect.h"
 #include "engine/postgres/admin/loader.h"
 #include "tests/engine/postgres/fixture.h"
 #include "tests/support/fault_proxy.h"
@@ -120,6 +121,23 @@ TEST_F(LongTransactionTest, AFrozenServerEndsEveryKindOfWait) {
   for (const std::string& target : targets) {
     EXPECT_EQ(support::SqlValue(target, "select count(*) from halo_journal").value(), "0");
   }
+}
+
+TEST_F(LongTransactionTest, AFrozenServerEndsAnInspection) {
+  support::Session holder(url());
+  ASSERT_TRUE(holder.Run("begin; lock halo_schema_migrations").ok);
+  const Job inspect = [this](const Options& options, const Freeze& freeze) -> absl::Status {
+    auto inspected = std::async(std::launch::async, Inspect, options);
+    while (Value("select count(*) from pg_locks where not granted"
+                 " and relation = 'halo_schema_migrations'::regclass") == "0") {
+      SleepFor(std::chrono::milliseconds(5));
+    }
+    freeze();
+    ASSIGN_OR_RETURN(const Inspection found, inspected.get());
+    return found.schema_fit;
+  };
+  EXPECT_THAT(StartFrozen(url(), inspect).get(),
+              support::StatusIs(absl::StatusCode::kUnavailable, testing::HasSubstr("silent")));
 }
 
 TEST_F(LongTransactionTest, ALockAndASlowReaderAreNoSilence) {
