@@ -70,6 +70,10 @@ constexpr auto kFlags = std::to_array<Setting>({
     {"server-openapi-schema-path", "", "server.openapi_schema_path", "FILE",
      "the OpenAPI document with the schemas of specs (openapi/openapi.yaml, if it is there)"},
     {"log-level", "l", "logging.level", "debug|info|warn|error", "what is logged (info)", kAll},
+});
+
+// What only `migrate`, `import` and `export` take.
+constexpr auto kStoreCommandFlags = std::to_array<Setting>({
     {"grant-to", "", "", "ROLE", "grant this role the privileges that a server needs",
      kMigrateCommand},
     {"grant-read-to", "", "", "ROLE",
@@ -186,6 +190,7 @@ std::span<const std::string_view> UsualConfigFiles() {
 std::span<const Setting> AllSettings() {
   static const std::vector<Setting> all = [] {
     std::vector<Setting> settings(kFlags.begin(), kFlags.end());
+    settings.insert(settings.end(), kStoreCommandFlags.begin(), kStoreCommandFlags.end());
     ServeConfig unused;
     std::ranges::transform(ServeFlags(unused), std::back_inserter(settings), &Flag::setting);
     for (const auto table : std::array<std::span<const Setting>, 3>{kCallers, kKeys, kFileKeys}) {
