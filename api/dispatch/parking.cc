@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/http/process_memory.h"
 #include "engine/base/guard.h"
 #include "engine/base/json/parser.h"
 
@@ -82,7 +83,11 @@ std::optional<Response> Parking::WithRoomToParse(const Call& call, absl::Functio
       return router_.Refuse(*call.request, Refusal::kPayloadTooLarge,
                             absl::StrFormat("The request body has more than %d values", most));
     }
-    room = parsing_bytes_.TryTake(call.tenant_name, body.size() + values * kBytesOfValue);
+    const std::size_t bytes = body.size() + values * kBytesOfValue;
+    if (!HasAddressSpaceToParse(bytes)) {
+      return router_.Refuse(*call.request, Refusal::kOverloaded, kNoAddressSpace);
+    }
+    room = parsing_bytes_.TryTake(call.tenant_name, bytes);
     if (room == nullptr) {
       return RefuseFor(parsing_bytes_, call);
     }

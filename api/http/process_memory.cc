@@ -76,4 +76,9 @@ bool HasAddressSpaceForBody(std::uint64_t bytes) {
          SpareAddressSpace() / kCopies >= kAddressSpaceOfWorkers / kCopies + bytes;
 }
 
+// A list that grows has its old and its new place at once.
+bool HasAddressSpaceToParse(std::size_t bytes) {
+  return SpareAddressSpace() / 2 >= bytes;
+}
+
 }  // namespace api

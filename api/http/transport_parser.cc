@@ -162,8 +162,7 @@ void WireParser::RefuseFor(const ErrorCode& error) {
   if (error == http::error::body_limit) {
     Refuse(Refusal::kPayloadTooLarge, "The request body is too large");
   } else if (error == http::error::bad_alloc) {
-    Refuse(Refusal::kOverloaded,
-           "The server has too little address space left for this body; nothing was done");
+    Refuse(Refusal::kOverloaded, kNoAddressSpace);
   } else if (error == http::error::header_limit) {
     Refuse(Refusal::kHeadTooLarge, "The trailers are too large");
   } else if (error == http::error::bad_version) {
