@@ -209,10 +209,6 @@ class Transaction {
   // to write by `deadline` is not written, also when the request for it is still on its way then:
   // kFailed with kDeadlineExceeded, or kUnknown when the answer was waited for until then.
   virtual CommitOutcome Commit(Deadline deadline) = 0;
-  // The same, but it may call `meanwhile` once before it waits for the store.
-  virtual CommitOutcome CommitWhile(Deadline deadline, const std::function<void()>& /*meanwhile*/) {
-    return Commit(deadline);
-  }
 };
 
 struct OptimisticOutcome {
@@ -235,22 +231,14 @@ class OptimisticTransaction {
   // The transaction cannot commit if it gets the lock after this time on the store's clock.
   virtual Timestamp expires() const = 0;
 
-  // Takes the lock and commits `rows` if the guess is right. Otherwise the outcome is kFailed, and
-  // an ordinary transaction finds the cause. Calls `meanwhile` before it waits for the store.
-  virtual CommitOutcome Commit(std::span<const Record> rows, Deadline deadline,
-                               const std::function<void()>& meanwhile) = 0;
-
-  // The same if also the fences of `assumed` hold and none of its answers is kept; its cursors say
-  // which news to return otherwise. Without rows, kCommitted says that all this was true under the
-  // lock, and that the synchronous standbys have that state.
+  // Takes the lock, and commits `rows` and `answers` if the guess is right, the fences of `assumed`
+  // hold and none of its answers is kept. Otherwise the outcome is kFailed, and the cursors of
+  // `assumed` say which news to return. Without rows, kCommitted says that all this was true under
+  // the lock, and that the synchronous standbys have that state.
+  // Calls `meanwhile` before it waits for the store.
   virtual OptimisticOutcome CommitIf(const Question& assumed, std::span<const Record> rows,
-                                     std::span<const KeptAnswer> /*answers*/, Deadline deadline,
-                                     const std::function<void()>& meanwhile) {
-    if (rows.empty() || !assumed.answers.empty() || !assumed.fences.empty()) {
-      return {{CommitOutcome::Kind::kFailed, absl::UnimplementedError("this needs the lock")}};
-    }
-    return {Commit(rows, deadline, meanwhile)};
-  }
+                                     std::span<const KeptAnswer> answers, Deadline deadline,
+                                     const std::function<void()>& meanwhile) = 0;
 };
 
 struct ScanOptions {
@@ -316,19 +304,11 @@ class Journal {
   // Waits for the journal's lock and opens a transaction.
   virtual absl::StatusOr<std::unique_ptr<Transaction>> Begin(Deadline deadline) = 0;
 
-  // The same for a caller that will probably ask only for the news after `after`. A backend may
-  // then read it in the round trip of the lock; LockedState::read_after tells of that.
-  virtual absl::StatusOr<std::unique_ptr<Transaction>> BeginReading(const Cursors& /*after*/,
-                                                                    Deadline deadline) {
-    return Begin(deadline);
-  }
-
-  // The same for a caller that will probably ask `question`.
-  virtual absl::StatusOr<std::unique_ptr<Transaction>> BeginAsking(const Question& question,
+  // The same for a caller that will probably ask `question`. A backend may then read the answer in
+  // the round trip of the lock; LockedState::read_after tells of that.
+  virtual absl::StatusOr<std::unique_ptr<Transaction>> BeginAsking(const Question& /*question*/,
                                                                    Deadline deadline) {
-    return question.answers.empty() && question.fences.empty()
-               ? BeginReading(question.after, deadline)
-               : Begin(deadline);
+    return Begin(deadline);
   }
 
   // Returns null unless the guess is likely to be right; call Begin in that case. Never blocks.

@@ -160,11 +160,6 @@ class GuessingTransaction final : public engine::OptimisticTransaction {
   const LockedState& expected() const override { return expected_; }
   engine::Timestamp expires() const override { return {began_.micros + 250'000}; }
 
-  CommitOutcome Commit(std::span<const Record> rows, Deadline deadline,
-                       const std::function<void()>& meanwhile) override {
-    return CommitIf({}, rows, {}, deadline, meanwhile).commit;
-  }
-
   engine::OptimisticOutcome CommitIf(const engine::Question& assumed, std::span<const Record> rows,
                                      std::span<const KeptAnswer> answers, Deadline deadline,
                                      const std::function<void()>& meanwhile) override {

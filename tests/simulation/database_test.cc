@@ -41,7 +41,7 @@ class ForkingStoreTest : public testing::Test {
   Outcome Guess(const std::string& text) {
     const auto guess = journal.BeginOptimistic();
     const auto rows = RowBuilder(guess->expected()).Add(kEvents, "", text).rows();
-    return guess->Commit(rows, Soon(), [] {}).kind;
+    return guess->CommitIf({}, rows, {}, Soon(), [] {}).commit.kind;
   }
 
   std::string Events() const {

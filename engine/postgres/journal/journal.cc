@@ -24,11 +24,6 @@ absl::StatusOr<std::unique_ptr<Transaction>> PostgresJournal::Begin(Deadline dea
   return Open(nullptr, deadline);
 }
 
-absl::StatusOr<std::unique_ptr<Transaction>> PostgresJournal::BeginReading(const Cursors& after,
-                                                                           Deadline deadline) {
-  return BeginAsking({.after = after}, deadline);
-}
-
 absl::StatusOr<std::unique_ptr<Transaction>> PostgresJournal::BeginAsking(const Question& question,
                                                                           Deadline deadline) {
   return Open(&question, deadline);

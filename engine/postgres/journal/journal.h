@@ -38,8 +38,6 @@ class PostgresJournal final : public Journal {
 
   const Catalogue& catalogue() const override { return catalogue_; }
   absl::StatusOr<std::unique_ptr<Transaction>> Begin(Deadline deadline) override;
-  absl::StatusOr<std::unique_ptr<Transaction>> BeginReading(const Cursors& after,
-                                                            Deadline deadline) override;
   absl::StatusOr<std::unique_ptr<Transaction>> BeginAsking(const Question& question,
                                                            Deadline deadline) override;
   std::unique_ptr<OptimisticTransaction> BeginOptimistic() override;

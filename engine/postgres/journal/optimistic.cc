@@ -43,11 +43,6 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
     return {clock_.micros + guess_.lifetime / std::chrono::microseconds(1)};
   }
 
-  CommitOutcome Commit(std::span<const Record> rows, Deadline deadline,
-                       const std::function<void()>& meanwhile) override {
-    return CommitIf({}, rows, {}, deadline, meanwhile).commit;
-  }
-
   OptimisticOutcome CommitIf(const Question& assumed, std::span<const Record> rows,
                              std::span<const KeptAnswer> answers, Deadline deadline,
                              const std::function<void()>& meanwhile) override {

@@ -330,8 +330,7 @@ void PostgresTransaction::AddInserts(std::vector<Step>& steps) const {
   }
 }
 
-CommitOutcome PostgresTransaction::CommitWhile(Deadline deadline,
-                                               const std::function<void()>& meanwhile) {
+CommitOutcome PostgresTransaction::Commit(Deadline deadline) {
   deadline = deadline.EarlierOf(deadline_);
   // A session that has ended already, idle for too long perhaps, rolled back.
   if (!lease_->CheckOpen()) {
@@ -355,9 +354,7 @@ CommitOutcome PostgresTransaction::CommitWhile(Deadline deadline,
     steps.push_back({close_cursors, {}});
   }
   const std::size_t commit_step = AddCommit(statements_, latest, steps);
-  lease_->Submit(steps);
-  meanwhile();
-  CommitOutcome outcome = JudgeCommit(*lease_, lease_->Collect(deadline), commit_step);
+  CommitOutcome outcome = JudgeCommit(*lease_, lease_->Run(steps, deadline), commit_step);
   if (outcome.kind == CommitOutcome::Kind::kFailed) {
     if (deadline.HasPassed()) {
       outcome.why = absl::DeadlineExceededError("the deadline passed before the commit");

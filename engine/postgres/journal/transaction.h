@@ -58,10 +58,7 @@ class PostgresTransaction final : public Transaction {
   absl::StatusOr<LockedState> Read(const Question& question) override;
   absl::Status Append(std::vector<Record> rows, std::vector<KeptAnswer> answers) override;
   void NoteChanges(const Dependencies& dependencies) override { changes_ = &dependencies; }
-  CommitOutcome Commit(Deadline deadline) override {
-    return CommitWhile(deadline, [] {});
-  }
-  CommitOutcome CommitWhile(Deadline deadline, const std::function<void()>& meanwhile) override;
+  CommitOutcome Commit(Deadline deadline) override;
 
   // Runs a statement that only reads, under the lock.
   absl::StatusOr<Result> Query(Step step);

@@ -212,7 +212,7 @@ TEST_F(ExposureTest, AFailedStatementLogsNoParameters) {
       ASSERT_NE(optimistic, nullptr);
       support::RowBuilder guessed(optimistic->expected());
       guessed.Add(support::kEvents, "", payload);
-      EXPECT_THAT(optimistic->Commit(guessed.rows(), Soon(), [] {}).why.ToString(),
+      EXPECT_THAT(optimistic->CommitIf({}, guessed.rows(), {}, Soon(), [] {}).commit.why.ToString(),
                   HasSubstr("P0001"));
     }
     EXPECT_EQ(cluster_->ServerLog().find("68696464656e"), std::string::npos) << url;

@@ -70,7 +70,7 @@ class OptimisticTest : public PostgresTest {
     const std::vector<Record> rows = support::RowBuilder(transaction->expected())
                                          .Add(support::kThings, "key", std::string(bytes, 'x'))
                                          .rows();
-    return transaction->Commit(rows, deadline, meanwhile).kind;
+    return transaction->CommitIf({}, rows, {}, deadline, meanwhile).commit.kind;
   }
   std::string Things() { return Value("select count(*) from halo_journal where stream_id = 3"); }
 
@@ -244,7 +244,8 @@ TEST_F(OptimisticTest, NoRowCommitsIfATriggerDropsOne) {
   const Optimistic transaction = Guess();
   support::RowBuilder rows(transaction->expected());
   rows.Add(support::kEvents, "", "dropped").Add(support::kThings, "key", "kept");
-  EXPECT_EQ(transaction->Commit(rows.rows(), Soon(), [] {}).kind, CommitOutcome::Kind::kFailed);
+  EXPECT_EQ(transaction->CommitIf({}, rows.rows(), {}, Soon(), [] {}).commit.kind,
+            CommitOutcome::Kind::kFailed);
   EXPECT_EQ(Things(), "0");
 }
 

@@ -38,10 +38,6 @@ class InterceptedTransaction final : public OptimisticTransaction {
 
   const LockedState& expected() const override { return real_->expected(); }
   Timestamp expires() const override { return real_->expires(); }
-  CommitOutcome Commit(std::span<const Record> rows, Deadline deadline,
-                       const std::function<void()>& meanwhile) override {
-    return CommitIf({}, rows, {}, deadline, meanwhile).commit;
-  }
   OptimisticOutcome CommitIf(const Question& assumed, std::span<const Record> rows,
                              std::span<const KeptAnswer> answers, Deadline deadline,
                              const std::function<void()>& /*meanwhile*/) override {
@@ -361,7 +357,7 @@ TEST_F(CommitterOnPostgresTest, WhatCameWithTheLockServesOnlyTheQuestionsThatItA
   const Cursors later = follower().cursors();
   ASSERT_EQ(Do(Increment, {.key = support::ToyKey("once")}).kind, OutcomeKind::kCommitted);
   const auto read = [this](const Cursors& early, const Question& question) {
-    return ours().BeginReading(early, Soon()).value()->Read(question).value();
+    return ours().BeginAsking({.after = early}, Soon()).value()->Read(question).value();
   };
   const LockedState advanced = read(start, {.after = later});
   EXPECT_TRUE(advanced.read_after.has_value());

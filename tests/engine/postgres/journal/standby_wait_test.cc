@@ -75,7 +75,7 @@ TEST_F(StandbyWaitTest, NoTimeoutEndsTheProceduresWait) {
     EXPECT_EQ(Value("select count(*) from halo_journal"), "0");
     NameStandby("");
   };
-  EXPECT_OK(transaction->Commit(rows.rows(), Soon(), outlast_the_timeout).why);
+  EXPECT_OK(transaction->CommitIf({}, rows.rows(), {}, Soon(), outlast_the_timeout).commit.why);
 }
 
 TEST_F(StandbyWaitTest, AbandonedCommitsKeepTheirPlacesUntilTheyHaveEnded) {

@@ -30,7 +30,8 @@ class RoutinesTest : public PostgresTest {
     const auto transaction = store->journal().BeginOptimistic();
     if (transaction != nullptr) {
       support::RowBuilder rows(transaction->expected());
-      EXPECT_OK(transaction->Commit(rows.Add(support::kEvents, "", "x").rows(), Soon(), [] {}).why);
+      rows.Add(support::kEvents, "", "x");
+      EXPECT_OK(transaction->CommitIf({}, rows.rows(), {}, Soon(), [] {}).commit.why);
     }
     return transaction != nullptr;
   }
@@ -91,8 +92,8 @@ TEST_F(RoutinesTest, AWriteThroughAnAlteredProcedureFailsWithTheCause) {
   const auto transaction = store->journal().BeginOptimistic();
   ASSERT_NE(transaction, nullptr);
   support::RowBuilder rows(transaction->expected());
-  const CommitOutcome outcome =
-      transaction->Commit(rows.Add(support::kEvents, "", "x").rows(), Soon(), [] {});
+  rows.Add(support::kEvents, "", "x");
+  const CommitOutcome outcome = transaction->CommitIf({}, rows.rows(), {}, Soon(), [] {}).commit;
   EXPECT_EQ(outcome.kind, CommitOutcome::Kind::kFailed);
   EXPECT_THAT(outcome.why.ToString(), testing::HasSubstr("was altered with SET"));
   EXPECT_EQ(Value("select count(*) from halo_journal"), "1");
