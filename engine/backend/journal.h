@@ -164,7 +164,7 @@ struct CommitOutcome {
     kCommitted,  // Durable, and visible to whoever asks from now on.
     kFailed,     // Nothing was written, now or later.
     kUnknown,    // The answer got lost: it may be durable, now or in a moment. Settle it under
-                 // the lock (engine/committer.h); never try again blindly.
+                 // the lock (engine/write/batch_end.h); never try again blindly.
   };
   Kind kind = Kind::kFailed;
   absl::Status why;  // Ok exactly when kCommitted.

@@ -53,15 +53,13 @@ Question QuestionOf(const std::deque<PendingCommand>& commands, Cursors after) {
   return question;
 }
 
-void Batch::MakeOptimistic(const Batch* earlier) {
-  is_optimistic_ = true;
-  earlier_ = earlier;
-}
-
-void Batch::SetPlacing(Pin pin, const Describe* describe) {
-  pin_ = pin;
-  is_to_be_placed_ = pin == Pin::kNone;
-  describe_ = describe;
+Batch::Batch(const Catalogue& catalogue, BatchPlan plan, StreamId audit_stream, BatchLimits limits,
+             const AuditDebts* debts, const Describe* describe)
+    : catalogue_(catalogue),
+      plan_(std::move(plan)),
+      max_commands_(limits.commands),
+      builder_(catalogue, audit_stream, debts, limits.bytes),
+      describe_(describe) {
   if (describe != nullptr) {
     dependencies_.emplace();
   }
@@ -80,12 +78,12 @@ Pin Batch::FinalPin(const std::deque<PendingCommand>& left) const {
   if (std::cmp_greater(4 * std::ranges::count_if(left, waits), size())) {
     return Pin::kConflict;
   }
-  return rows().size() > kMaxPlacedRows || !dependencies_ ? Pin::kOther : pin_;
+  return rows().size() > kMaxPlacedRows || !dependencies_ ? Pin::kOther : plan_.pin;
 }
 
 bool Batch::NotePin(Pin pin) {
-  if (is_to_be_placed_ && GUARD_AGAINST("placed.pins", pin != Pin::kNone)) {
-    pin_ = pin;
+  if (is_to_be_placed() && GUARD_AGAINST("placed.pins", pin != Pin::kNone)) {
+    plan_.pin = pin;
     return true;
   }
   return false;
@@ -104,9 +102,9 @@ bool Batch::Conflicts(const Footprint& footprint) const {
 }
 
 bool Batch::ConflictsWithEarlierBatch(const Footprint& footprint) const {
-  return !GUARD("committer.earlier-batch", earlier_ == nullptr) &&
-         (earlier_->changed_.Touch(footprint) ||
-          GUARD_AGAINST("rounds.earlier-batch", earlier_->changed_before_.Touch(footprint)));
+  return !GUARD("committer.earlier-batch", plan_.earlier == nullptr) &&
+         (plan_.earlier->changed_.Touch(footprint) ||
+          GUARD_AGAINST("rounds.earlier-batch", plan_.earlier->changed_before_.Touch(footprint)));
 }
 
 bool Batch::WaitsForRound(const PendingCommand& pending) const {
@@ -128,7 +126,7 @@ Batch::Verdict Batch::Refuse(PendingCommand& pending, const CommandOutcome& outc
   if (GUARD_AGAINST("committer.unchecked-key", pending.is_key_unchecked)) {
     return Verdict::kDeferred;
   }
-  if (GUARD_AGAINST("committer.refusal-under-lock", is_optimistic_) ||
+  if (GUARD_AGAINST("committer.refusal-under-lock", plan_.way != CommitWay::kLocked) ||
       GUARD_AGAINST("rounds.held", has_later_rounds())) {
     return Hold(pending, outcome);
   }
@@ -183,7 +181,8 @@ Batch::Verdict Batch::Judge(PendingCommand& pending, const View& view, const Loc
   }
   NoteDependencies(footprint, view);
   if (NotePin(footprint.pin()) ||
-      (is_to_be_placed_ && builder_.BeginsBranch(proposal, view, state) && NotePin(Pin::kBranch))) {
+      (is_to_be_placed() && builder_.BeginsBranch(proposal, view, state) &&
+       NotePin(Pin::kBranch))) {
     return Verdict::kDeferred;
   }
   if (GUARD_AGAINST("committer.recovering",
@@ -216,11 +215,11 @@ std::optional<Batch::Verdict> Batch::JudgeTerms(PendingCommand& pending, const L
 }
 
 absl::Status Batch::JudgeFence(const Command& command, const LockedState& state) const {
-  if (GUARD("committer.fence", command.fence() == nullptr) || is_optimistic_) {
+  if (GUARD("committer.fence", command.fence() == nullptr) || plan_.way != CommitWay::kLocked) {
     return absl::OkStatus();
   }
-  const auto fence = std::ranges::find(question_.fences, *command.fence());
-  const auto index = static_cast<std::size_t>(fence - question_.fences.begin());
+  const auto fence = std::ranges::find(plan_.fences, *command.fence());
+  const auto index = static_cast<std::size_t>(fence - plan_.fences.begin());
   if (index >= state.fences.size()) {
     return absl::InternalError("the store was not asked about the fence");
   }
@@ -267,7 +266,8 @@ std::optional<Batch::Verdict> Batch::JudgeKey(PendingCommand& pending, const Loc
 
 Batch::Verdict Batch::Keep(PendingCommand& pending, Proposal proposal, const View& view,
                            const LockedState& state) {
-  const absl::Status& audit_health = audit_health_.ok() ? pending.audit_refusal : audit_health_;
+  const absl::Status& audit_health =
+      plan_.audit_health.ok() ? pending.audit_refusal : plan_.audit_health;
   const auto added = builder_.Add(*pending.command, std::move(proposal), audit_health, view, state);
   if (!added.ok()) {
     return Refuse(pending, {.kind = CommandOutcome::Kind::kFailed, .why = added.status()});
@@ -313,7 +313,7 @@ void Batch::Finish(CommandOutcome::Kind kind, const absl::Status& why) {
         {.kind = kind,
          .why = why,
          .tx = written ? Tx{Raw(records.back().tx) + tx_shift_} : Tx::kBeforeFirst,
-         .records = is_to_be_placed_ ? std::span<const Record>() : records});
+         .records = is_to_be_placed() ? std::span<const Record>() : records});
   }
   kept_.clear();
 }

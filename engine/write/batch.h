@@ -11,6 +11,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,6 +22,7 @@
 #include "engine/write/footprint.h"
 #include "engine/write/placing.h"
 #include "engine/write/transaction_builder.h"
+#include "engine/write/way.h"
 
 namespace engine::inline libhalo {
 
@@ -35,8 +37,8 @@ struct PendingCommand {
   // A transaction that ends without the command's answer moves it down this list, so no command is
   // tried for ever. Each stage keeps the precautions of those above it.
   enum class Stage {
-    kNew,          // It may be judged on a guess, in an optimistic transaction.
-    kMissed,       // One guess was wrong. It may be in one more.
+    kNew,          // It may be placed or guessed.
+    kMissed,       // It has missed once, and may be placed or guessed once more.
     kLocked,       // Its batch takes the lock before it is judged.
     kAllKeysRead,  // Its batch had a late retry, so all retry keys are looked up first.
     kRetried,      // Its transaction has failed. It is judged on committed rows, in a first round.
@@ -71,33 +73,36 @@ void AddTerms(const Command& command, Question& question);
 // nearly always new, so the store may skip them, unless such a key has just failed a batch.
 Question QuestionOf(const std::deque<PendingCommand>& commands, Cursors after);
 
+class Batch;
+
+// Says how a batch is going to commit. Unless its way is the locked one, its view may be outdated,
+// so Judge holds every answer for the commit, and assumes that fences hold.
+struct BatchPlan {
+  CommitWay way = CommitWay::kLocked;
+  Pin pin = Pin::kAlone;  // It is Pin::kNone exactly if the way is the placed one.
+  // A guessed batch may follow one that has committed, but whose rows the view does not show yet.
+  const Batch* earlier = nullptr;
+  // For a locked batch, these are the fences that LockedState::fences tells of.
+  std::span<const Fence> fences = {};
+  // If the audit cannot be continued, every command that wants an entry fails with this.
+  absl::Status audit_health = absl::OkStatus();
+};
+
 // One thread; never blocks.
 class Batch {
  public:
-  // `audit_health` is why the audit cannot be continued; then every command that wants an entry
-  // fails with it. `question` is what was asked under the lock for the commands to come.
-  // With `debts`, a proposal that outlives the audit owes its entry instead of failing.
-  Batch(const Catalogue& catalogue, const Question& question, StreamId audit_stream,
-        absl::Status audit_health, BatchLimits limits, const AuditDebts* debts = nullptr)
-      : catalogue_(catalogue),
-        question_(question),
-        audit_health_(std::move(audit_health)),
-        max_commands_(limits.commands),
-        builder_(catalogue, audit_stream, debts, limits.bytes) {}
+  // With `debts`, a proposal that outlives the audit owes its entry instead of failing. With
+  // `describe`, the batch collects its dependencies. Both must outlive it.
+  Batch(const Catalogue& catalogue, BatchPlan plan, StreamId audit_stream, BatchLimits limits,
+        const AuditDebts* debts = nullptr, const Describe* describe = nullptr);
 
-  // Makes this the batch of an optimistic transaction. Its view is a guess, so Judge holds every
-  // answer, and assumes that fences hold. `earlier`, if not null, has committed, but the view may
-  // not show its rows yet.
-  void MakeOptimistic(const Batch* earlier);
-  // Makes the batch collect its dependencies with `describe`, which must outlive it, and says why
-  // it is pinned. With Pin::kNone it is to be placed. Judge then defers a command that needs its
-  // exact place, and pin() has the reason.
-  void SetPlacing(Pin pin, const Describe* describe);
-  Pin pin() const { return pin_; }
+  // Returns why the batch is not placed. If one that is to be placed meets a command that needs its
+  // exact place, Judge defers that command, and this returns its reason.
+  Pin pin() const { return plan_.pin; }
   // Returns why a judged batch cannot be placed after all, or Pin::kNone. `left` are the commands
   // that it has not taken.
   Pin FinalPin(const std::deque<PendingCommand>& left) const;
-  bool is_to_be_placed() const { return is_to_be_placed_; }
+  bool is_to_be_placed() const { return plan_.way == CommitWay::kPlaced; }
   // Null if they were not collected, or may lack a change.
   const Dependencies* dependencies() const { return dependencies_ ? &*dependencies_ : nullptr; }
   // Gives the commands the numbers that the database has chosen. REQUIRES: there are rows.
@@ -187,16 +192,11 @@ class Batch {
                const LockedState& state);
 
   const Catalogue& catalogue_;
-  const Question& question_;
-  const absl::Status audit_health_;
+  BatchPlan plan_;  // Only Judge looks at what it points to.
   const std::size_t max_commands_;
   TransactionBuilder builder_;
-  bool is_optimistic_ = false;
-  const Batch* earlier_ = nullptr;  // Only Judge looks at it.
   bool has_later_rounds_ = false;
-  Pin pin_ = Pin::kAlone;
-  bool is_to_be_placed_ = false;
-  const Describe* describe_ = nullptr;
+  const Describe* const describe_;
   std::optional<Dependencies> dependencies_;
   std::uint64_t tx_shift_ = 0;
   ChangedFacts changed_;  // By this round.

@@ -136,7 +136,7 @@ CommandQueue::Commands CommandQueue::TakeNext() {
   return Take();
 }
 
-CommandQueue::Commands CommandQueue::TakeNextForGuess() {
+CommandQueue::Commands CommandQueue::TakeNextUnlessLockIsNeeded() {
   const auto needs_lock = [](const PendingCommand& pending) {
     return pending.stage >= PendingCommand::Stage::kLocked;
   };

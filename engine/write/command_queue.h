@@ -36,7 +36,7 @@ class CommandQueue {
   void AddTermsOfNext(Question& question);
   Commands TakeNext();
   // Works like TakeNext, but takes none if one of them needs the lock, or after Stop.
-  Commands TakeNextForGuess();
+  Commands TakeNextUnlessLockIsNeeded();
   // Makes these the next ones again.
   void PutBack(Commands commands);
 

@@ -78,8 +78,12 @@ absl::StatusOr<bool> HasCommitted(Journal& journal, const Appending& sent,
 }
 
 std::optional<bool> AskUntilResolved(
-    Batch& batch, CommandQueue& queue,
+    CommitContext& context, Batch& batch,
     absl::FunctionRef<absl::StatusOr<bool>(Deadline)> has_committed) {
+  {
+    MutexLock lock(context.mutex);
+    ++context.counters.unknown;
+  }
   const absl::Status unknown = absl::UnknownError("the store did not answer the commit in time");
   Log(Severity::kWarning, "commit outcome unknown, resolving", {{"rows", batch.rows().size()}});
   for (batch.FinishLate(unknown); !batch.empty(); batch.FinishLate(unknown)) {
@@ -90,7 +94,7 @@ std::optional<bool> AskUntilResolved(
       return *present;
     }
     if (absl::IsOutOfRange(present.status()) ||
-        queue.WaitForStop(Deadline::After(kSettleInterval).EarlierOf(deadline))) {
+        context.queue.WaitForStop(Deadline::After(kSettleInterval).EarlierOf(deadline))) {
       break;
     }
   }

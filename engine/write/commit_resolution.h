@@ -1,4 +1,8 @@
 // Finds out whether a transaction committed whose COMMIT got no answer.
+//
+// For a guessed or locked batch, HasCommitted takes the lock again, which waits for a transaction
+// that still runs. It then compares the digest of the batch's last row in every stream. A placed
+// batch does not know its digests, so it asks PlacedTransaction::Resolve instead.
 
 #pragma once
 
@@ -10,7 +14,7 @@
 #include "engine/backend/append_check.h"
 #include "engine/backend/journal.h"
 #include "engine/write/batch.h"
-#include "engine/write/command_queue.h"
+#include "engine/write/commit_context.h"
 
 namespace engine::inline libhalo {
 
@@ -25,7 +29,7 @@ absl::StatusOr<bool> HasCommitted(Journal& journal, const Appending& sent,
 // Asks until it knows whether the batch has committed. It ends the commands that run out of time
 // meanwhile, and returns nothing if none is left. It gives up when the queue stops.
 std::optional<bool> AskUntilResolved(
-    Batch& batch, CommandQueue& queue,
+    CommitContext& context, Batch& batch,
     absl::FunctionRef<absl::StatusOr<bool>(Deadline)> has_committed);
 
 }  // namespace engine::inline libhalo

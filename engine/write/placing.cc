@@ -13,14 +13,6 @@ constexpr Duration kBusyWriterTime = std::chrono::milliseconds(20);
 
 }  // namespace
 
-Pin PlacingPolicy::Choose(Tx newest, Duration now) {
-  NoteJournal(newest, now);
-  if (now >= has_others_until_) {
-    return Pin::kAlone;
-  }
-  return now < paused_until_ ? Pin::kConflict : Pin::kNone;
-}
-
 void PlacingPolicy::NoteCommit(Tx first, Tx last, Duration now) {
   NoteJournal(Tx{Raw(first) - 1}, now);
   known_ = last;
@@ -40,22 +32,6 @@ void PlacingPolicy::NoteJournal(Tx newest, Duration now) {
     has_others_until_ = now + kOtherWritersTime;
   }
   known_ = std::max(newest, known_.value_or(newest));
-}
-
-LockedState ProvisionalState(const Catalogue& catalogue, const View& view, const Origin& origin) {
-  LockedState state;
-  state.news.origin = origin;
-  state.last_tx = view.tx;
-  state.now = view.at;
-  for (const StreamSpec& spec : catalogue) {
-    StreamTail& tail = state.tails.emplace_back();
-    tail.stream = spec.id;
-    if (const StreamView* stream = view.Find(spec.id)) {
-      tail.position = stream->position;
-      tail.digest = stream->digest;
-    }
-  }
-  return state;
 }
 
 }  // namespace engine::inline libhalo

@@ -1,6 +1,7 @@
 // Guesser keeps what this process last saw of the journal's end and of the store's clock, and
 // decides whether an optimistic transaction is worth trying. A wrong guess only costs a round trip,
 // because the append procedure compares all of it under the lock.
+// docs/internals/journal.md#timers lists its timers.
 //
 // Thread-safe; never blocks.
 

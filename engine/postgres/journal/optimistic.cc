@@ -118,7 +118,7 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
     LockedState found = StateOf(ends);
     ASSIGN_OR_RETURN(found.news, CaughtUpOf(assumed.after, news));
     found.answers = AnswersOf(answers);
-    // The write of such a response still waits for its mark, and the plain way waits with it.
+    // The write of such a response still waits for its mark, and the locked way waits with it.
     const auto is_marked = [&found](const KeptAnswer& kept) { return kept.tx <= found.last_tx; };
     if (!GUARD("placed.unmarked-answer", std::ranges::all_of(found.answers, is_marked))) {
       return absl::AbortedError("a stored response is not durable yet");

@@ -92,8 +92,7 @@ TEST_F(RoundsTest, ConflictsShareOneCommitWithRisingTimes) {
 TEST_F(RoundsTest, OrderTimeStandsWhileTheClockIsBehind) {
   LockedState state = store_->journal().Begin(support::Soon()).value()->Read({}).value();
   state.now.micros += 60'000'000;
-  const Question question;
-  Batch batch(journal_.catalogue(), question, support::kAudit, absl::OkStatus(), {});
+  Batch batch(journal_.catalogue(), {}, support::kAudit, {});
   for (const char* key : {"a", "b"}) {
     PendingCommand pending{support::MakeToyCommand(Increment(key), 0, outcomes_)};
     ASSERT_EQ(batch.Judge(pending, *follower_->view(), state), Batch::Verdict::kKept);
@@ -165,16 +164,15 @@ TEST_F(RoundsTest, NoRoundFollowsARowThatCannotBeFolded) {
 
 TEST_F(RoundsTest, TheNextOptimisticBatchConflictsWithEveryRound) {
   const LockedState state = store_->journal().Begin(support::Soon()).value()->Read({}).value();
-  const Question question;
-  Batch first(journal_.catalogue(), question, support::kAudit, absl::OkStatus(), {});
-  Batch next(journal_.catalogue(), question, support::kAudit, absl::OkStatus(), {});
+  Batch first(journal_.catalogue(), {}, support::kAudit, {});
+  Batch next(journal_.catalogue(), {.way = CommitWay::kGuessed, .earlier = &first}, support::kAudit,
+             {});
   const auto judge = [&](Batch& batch) {
     PendingCommand pending{support::MakeToyCommand(Increment("counter"), 0, outcomes_)};
     return batch.Judge(pending, *follower_->view(), state);
   };
   ASSERT_EQ(judge(first), Batch::Verdict::kKept);
   first.BeginRound();
-  next.MakeOptimistic(&first);
   EXPECT_EQ(judge(next), Batch::Verdict::kDeferred);
 }
 

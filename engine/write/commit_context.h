@@ -1,0 +1,32 @@
+// CommitContext has what the three ways of a commit (engine/write/way.h) share, and what lasts from
+// one batch to the next.
+
+#pragma once
+
+#include <absl/status/status.h>
+
+#include "engine/base/mutex.h"
+#include "engine/write/command_queue.h"
+#include "engine/write/commit_estimate.h"
+#include "engine/write/committer.h"
+#include "engine/write/placing.h"
+
+namespace engine::inline libhalo {
+
+// A Committer owns it. Other threads than the committer's use only the options, the queue,
+// PlacingPolicy::IsPlacing, and what the mutex guards.
+struct CommitContext {
+  Journal& journal;
+  Follower& follower;
+  Follower* const audit;  // It is null if the store has no audit.
+  const CommitterOptions options;
+  CommandQueue queue;
+  CommitEstimate estimate = {};
+  PlacingPolicy policy = {};
+
+  mutable Mutex mutex = {};
+  absl::Status audit_damage ABSL_GUARDED_BY(mutex) = absl::OkStatus();
+  Committer::Counters counters ABSL_GUARDED_BY(mutex) = {};
+};
+
+}  // namespace engine::inline libhalo
