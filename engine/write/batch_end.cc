@@ -63,10 +63,11 @@ void EndMissed(CommitContext& context, Batch& batch, const Question& assumed,
     const bool is_retry = is_caught_up && !found->may_lack_standby && key != nullptr &&
                           std::ranges::count(found->answers, key->key, &KeptAnswer::key) > 0;
     // The second miss takes the lock, so that no other replica can starve the command.
-    const bool may_guess =
+    const bool may_skip_lock =
         is_caught_up && GUARD("committer.misses", pending.stage == PendingCommand::Stage::kNew);
-    pending.Advance(may_guess ? PendingCommand::Stage::kMissed : PendingCommand::Stage::kLocked);
-    if (batch.is_to_be_placed() && !may_guess && !is_retry) {
+    pending.Advance(may_skip_lock ? PendingCommand::Stage::kMissed
+                                  : PendingCommand::Stage::kLocked);
+    if (batch.is_to_be_placed() && !may_skip_lock && !is_retry) {
       context.policy.NoteConflicts(context.options.clock->SinceBoot());
     }
     (is_retry ? retries : again).push_back(std::move(pending));

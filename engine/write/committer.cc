@@ -27,7 +27,8 @@ void CommitStreak(CommitContext& context, Deadline patience) {
   PlacingPolicy* const policy = context.options.describe ? &context.policy : nullptr;
   Leftovers left;
   WayResult last;
-  for (bool is_first_batch = true;; is_first_batch &= last.kind != WayResult::Kind::kDone) {
+  bool is_first_batch = true;
+  while (true) {
     const Duration now = context.options.clock->SinceBoot();
     const auto [way, pin] = ChooseWay(last, policy, context.follower.ViewForWriters()->tx, now);
     switch (way) {
@@ -46,6 +47,9 @@ void CommitStreak(CommitContext& context, Deadline patience) {
           context.queue.Linger();
         }
         return;
+    }
+    if (last.kind == WayResult::Kind::kDone) {
+      is_first_batch = false;
     }
   }
 }

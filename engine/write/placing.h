@@ -30,7 +30,7 @@ class PlacingPolicy {
   void NoteCommit(Tx first, Tx last, Duration now);
   // The same for so many writes that were placed.
   void NotePlaced(Tx last, std::size_t writes, Duration now);
-  // Notes that writes keep conflicting, so that taking the lock first is cheaper for a while.
+  // Notes that writes keep conflicting, so that placing them is not worth trying for a while.
   void NoteConflicts(Duration now);
 
   bool HasOtherWriters(Duration now) const { return now < has_others_until_; }

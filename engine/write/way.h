@@ -11,7 +11,8 @@
 //
 // A process that writes alone guesses, which costs the database least. Where several processes
 // write, most guesses would miss, so they place. The lock is the way that always works. Only the
-// library's writes can be placed, and only Postgres offers the first two ways.
+// library's writes can be placed, because the server does not describe what its commands read. Only
+// Postgres offers the first two ways, so on SQLite they decline every batch.
 //
 // A way may find that it cannot take the batch. It then leaves the commands in the queue, and says
 // what stood in its way. The choice moves down the table from there, and begins anew after each
