@@ -17,7 +17,9 @@ namespace engine::inline libhalo {
 // One thread; never blocks.
 class FloorProof {
  public:
-  explicit FloorProof(const Floor& floor) : floor_(floor) {}
+  // Without a floor there is nothing to prove.
+  explicit FloorProof(const Floor& floor = {})
+      : floor_(floor), complete_(floor.position == Position::kBeforeFirst) {}
 
   bool Covers(Position position) const { return position <= floor_.position; }
 
@@ -28,13 +30,14 @@ class FloorProof {
   // the row right before it, or when the rows together are not those that the floor speaks of.
   absl::Status Take(const Record& row, const StreamCursor& before);
 
+  const Floor& floor() const { return floor_; }
   bool complete() const { return complete_; }
 
  private:
   Floor floor_;
   std::uint64_t rows_ = 0;
   std::uint64_t sum_ = 0;
-  bool complete_ = false;
+  bool complete_;
 };
 
 }  // namespace engine::inline libhalo

@@ -1,5 +1,6 @@
 #include "engine/backend/load_checker.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <absl/strings/str_format.h>
@@ -18,7 +19,7 @@ const LoadChecker::Passed& LoadChecker::Of(StreamId stream) const {
 }
 
 absl::Status LoadChecker::SetFloor(StreamId stream, const Floor& floor) {
-  streams_[stream].floor.emplace(floor);
+  streams_[stream].check = StreamCheck(stream, floor);
   return next_ == nullptr ? absl::OkStatus() : next_->SetFloor(stream, floor);
 }
 
@@ -36,17 +37,10 @@ absl::Status LoadChecker::AddRows(const SideTable& table, std::span<const SideRo
 
 absl::Status LoadChecker::Check(const Record& record) {
   Passed& stream = streams_[record.stream];
-  if (!GUARD("import.checksum", record.checksum == RowChecksum(record))) {
-    return Damage(record, "the checksum does not match the row");
-  }
-  if (stream.floor && stream.floor->Covers(record.position)) {
-    RETURN_IF_ERROR(stream.floor->Take(record, stream.end));
+  RETURN_IF_ERROR(stream.check.Take(record));
+  if (record.position <= stream.check.floor().position) {
     compacted_ = std::max(compacted_, record.tx);
-  } else if (record.position != Next(stream.end.position) ||
-             record.digest != ChainDigest(stream.end.digest, record)) {
-    return Damage(record, "the row does not continue the rows before");
   }
-  stream.end = {record.stream, record.position, record.digest};
   ++stream.rows;
   transactions_.resize(std::max(transactions_.size(), Raw(record.tx) + 1));
   transactions_[Raw(record.tx)] = true;
@@ -54,12 +48,19 @@ absl::Status LoadChecker::Check(const Record& record) {
   return inspected.ok() ? inspected : Damage(record, MessageOf(inspected));
 }
 
-absl::Status LoadChecker::Finish() const {
+std::size_t LoadChecker::CountTransactions() const {
+  return static_cast<std::size_t>(std::count(transactions_.begin(), transactions_.end(), true));
+}
+
+absl::Status LoadChecker::CheckFloors() const {
   for (const auto& [id, stream] : streams_) {
-    if (stream.floor && !stream.floor->complete()) {
-      return absl::DataLossError(absl::StrFormat("stream %d lacks the row at its floor", Raw(id)));
-    }
+    RETURN_IF_ERROR(stream.check.Finish());
   }
+  return absl::OkStatus();
+}
+
+absl::Status LoadChecker::Finish() const {
+  RETURN_IF_ERROR(CheckFloors());
   for (std::size_t tx = Raw(compacted_) + 1; tx < transactions_.size(); ++tx) {
     if (!transactions_[tx]) {
       return absl::DataLossError(absl::StrFormat("transaction %d is missing", tx));
@@ -76,10 +77,14 @@ absl::Status LoadChecker::VerifyCopy(const Catalogue& catalogue, Loader& target)
   for (const StreamSpec& spec : catalogue) {
     const Passed& ours = Of(spec.id);
     const Passed& theirs = stored.Of(spec.id);
-    if (!GUARD("import.same-records", ours.rows == theirs.rows && ours.end == theirs.end)) {
+    const StreamCursor& our_end = ours.check.cursor();
+    const StreamCursor& their_end = theirs.check.cursor();
+    const bool is_same = ours.rows == theirs.rows && our_end.position == their_end.position &&
+                         our_end.digest == their_end.digest;
+    if (!GUARD("import.same-records", is_same)) {
       return absl::DataLossError(absl::StrFormat(
           "stream %s should have %d records and digest %016x, but has %d and %016x", spec.name,
-          ours.rows, Raw(ours.end.digest), theirs.rows, Raw(theirs.end.digest)));
+          ours.rows, Raw(our_end.digest), theirs.rows, Raw(their_end.digest)));
     }
   }
   for (const auto& [table, rows] : tables_) {

@@ -5,8 +5,8 @@
 #include <functional>
 #include <map>
 
-#include "engine/backend/floor_proof.h"
 #include "engine/backend/load.h"
+#include "engine/backend/stream_check.h"
 
 namespace engine::inline libhalo {
 
@@ -21,10 +21,16 @@ class LoadChecker : public LoadSink {
   absl::Status AddRows(const SideTable& table, std::span<const SideRow> rows) final;
   // Checks that no floor or transaction lacks its records.
   virtual absl::Status Finish() const;
+  // Checks only the floors, for a caller that has not passed all streams.
+  absl::Status CheckFloors() const;
   // Reads `target` back, and fails unless it has what has passed here. Blocks.
   absl::Status VerifyCopy(const Catalogue& catalogue, Loader& target) const;
 
   std::uint64_t rows_of(StreamId stream) const { return Of(stream).rows; }
+  const StreamCursor& end_of(StreamId stream) const { return Of(stream).check.cursor(); }
+  const Floor& floor_of(StreamId stream) const { return Of(stream).check.floor(); }
+  // Returns the number of transactions of which a record has passed.
+  std::size_t CountTransactions() const;
   const auto& tables() const { return tables_; }
   Tx last_tx() const { return Tx{transactions_.empty() ? 0 : transactions_.size() - 1}; }
 
@@ -34,9 +40,8 @@ class LoadChecker : public LoadSink {
 
  private:
   struct Passed {
-    StreamCursor end;
+    StreamCheck check{StreamCursor()};
     std::uint64_t rows = 0;
-    std::optional<FloorProof> floor;
   };
 
   const Passed& Of(StreamId stream) const;

@@ -6,6 +6,7 @@
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
+#include "engine/base/status_message.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -14,13 +15,17 @@ constexpr char kPositionPayload[] = "halo/position";
 
 std::atomic<std::uint64_t> history_changes = 0;
 
+}  // namespace
+
 absl::Status DamageAt(StreamId stream, Position position, std::string_view what) {
   return WithDamagedPosition(
       position, absl::DataLossError(absl::StrFormat("stream %d position %d: %s", Raw(stream),
                                                     Raw(position), what)));
 }
 
-}  // namespace
+absl::Status MissingFloorRow(StreamId stream, const Floor& floor) {
+  return DamageAt(stream, floor.position, "the row at the floor is missing");
+}
 
 absl::Status Damage(const Record& row, std::string_view what) {
   return DamageAt(row.stream, row.position, what);
@@ -30,6 +35,20 @@ absl::Status MissingRow(Position missing, const Record& next) {
   return DamageAt(
       next.stream, missing,
       absl::StrFormat("the row is missing, and the next one has position %d", Raw(next.position)));
+}
+
+absl::Status WithStreamName(const Catalogue& catalogue, const absl::Status& status) {
+  const std::string message = MessageOf(status);
+  for (const StreamSpec& spec : catalogue) {
+    const std::string start = absl::StrFormat("stream %d ", Raw(spec.id));
+    if (message.starts_with(start)) {
+      absl::Status named(status.code(), "stream " + spec.name + " " + message.substr(start.size()));
+      status.ForEachPayload(
+          [&named](auto type, const absl::Cord& payload) { named.SetPayload(type, payload); });
+      return named;
+    }
+  }
+  return status;
 }
 
 absl::Status WithDamagedPosition(Position position, absl::Status status) {

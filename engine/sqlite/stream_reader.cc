@@ -56,8 +56,7 @@ absl::Status StreamReader::Read(std::vector<Record>& rows, std::size_t limit) {
   if (!absl::IsDataLoss(status)) {
     return status;
   }
-  return absl::DataLossError(absl::StrFormat("stream %d position %d: %s", Raw(tail.stream),
-                                             Raw(expected), MessageOf(status)));
+  return DamageAt(tail.stream, expected, MessageOf(status));
 }
 
 absl::StatusOr<std::uint64_t> VerifyStore(Connection& connection) {

@@ -7,21 +7,6 @@
 #include "engine/tables/table_image.h"
 
 namespace engine::inline libhalo {
-namespace {
-
-constexpr char kHistoryChangedMark[] = "halo/history-changed";
-
-}  // namespace
-
-bool IsHistoryChanged(const absl::Status& status) {
-  return status.GetPayload(kHistoryChangedMark).has_value();
-}
-
-absl::Status MarkedAsHistoryChanged(const std::string& message) {
-  absl::Status status = absl::AbortedError(message);
-  status.SetPayload(kHistoryChangedMark, absl::Cord());
-  return status;
-}
 
 absl::StatusOr<const Record*> StreamFeed::Peek(Deadline deadline) {
   if (end_.position <= after_.position()) {

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "engine/backend/stream_walk.h"
 #include "engine/store/core.h"
 
 namespace engine::inline libhalo {
@@ -43,8 +44,5 @@ class StreamFeed {
   std::span<const Record> rest_;  // The records of `page_` that follow `after_`.
   bool has_taken_ = false;
 };
-
-// Returns kAborted, for which IsHistoryChanged holds.
-absl::Status MarkedAsHistoryChanged(const std::string& message);
 
 }  // namespace engine::inline libhalo
