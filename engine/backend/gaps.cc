@@ -41,7 +41,7 @@ absl::StatusOr<Floor> ExplainGap(Journal& journal, StreamId stream, Position mis
   if (needed == floor.position) {
     return MissingFloorRow(stream, floor);
   }
-  return again.empty() ? DamageAt(stream, needed, "the row is missing")
+  return again.empty() ? DamageAt(stream, needed, "the rows end here, so this one is missing")
                        : MissingRow(needed, again.front());
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/backend/gaps.h"
+#include "engine/backend/row_damage.h"
 #include "engine/backend/stream_check.h"
 #include "engine/base/status_macros.h"
 
@@ -16,24 +17,22 @@ constexpr std::uint64_t kMostNeighbours = 1000;
 constexpr std::uint64_t kRowsBetweenNeighbours = 64;
 constexpr std::uint64_t kSearchStepGrowth = 8;
 
-// Fails unless `rows`, which were read from `position` on, begin there.
-absl::Status CheckBeginsAt(Journal& journal, StreamId stream, Position position,
-                           std::span<const Record> rows, Deadline deadline) {
-  if (!rows.empty() && rows.front().position == position) {
-    return absl::OkStatus();
-  }
-  RETURN_IF_ERROR(ExplainGap(journal, stream, position, rows, deadline).status());
-  return CompactedRowError(stream, position);
-}
-
-// The same, but the rows may begin later because of compaction. `floor` is the highest known one,
-// which spares most gaps a question to the store.
+// Fails unless `rows`, which were read from `position` on, begin there or after a gap of
+// compaction. `floor` is the highest known one, which spares most gaps a question to the store.
 absl::Status CheckBeginsFrom(Journal& journal, StreamId stream, Position position,
                              std::span<const Record> rows, Floor& floor, Deadline deadline) {
   if (rows.empty() || rows.front().position > std::max(position, floor.position)) {
     ASSIGN_OR_RETURN(floor, ExplainGap(journal, stream, position, rows, deadline));
   }
   return absl::OkStatus();
+}
+
+absl::StatusOr<Record> ReadFirstRow(Journal& journal, StreamId stream, Position from, Floor& floor,
+                                    Deadline deadline) {
+  ASSIGN_OR_RETURN(std::vector<Record> rows, journal.ReadStream(stream, from, 1, deadline));
+  RETURN_IF_ERROR(CheckBeginsFrom(journal, stream, from, rows, floor, deadline));
+  RETURN_IF_ERROR(VerifyChecksum(rows.front()));
+  return std::move(rows.front());
 }
 
 // Returns how many rows one call reads from the first of the ascending positions on.
@@ -63,16 +62,17 @@ absl::Status MarkedAsHistoryChanged(const std::string& message) {
 
 absl::StatusOr<Record> ReadRowAt(Journal& journal, StreamId stream, Position position,
                                  Deadline deadline) {
-  ASSIGN_OR_RETURN(std::vector<Record> rows, journal.ReadStream(stream, position, 1, deadline));
-  RETURN_IF_ERROR(CheckBeginsAt(journal, stream, position, rows, deadline));
-  RETURN_IF_ERROR(VerifyChecksum(rows.front()));
-  return std::move(rows.front());
+  ASSIGN_OR_RETURN(Record row, ReadRowFrom(journal, stream, position, deadline));
+  if (row.position != position) {
+    return CompactedRowError(stream, position);
+  }
+  return row;
 }
 
 absl::StatusOr<Record> ReadRowFrom(Journal& journal, StreamId stream, Position position,
                                    Deadline deadline) {
-  ASSIGN_OR_RETURN(std::vector<Record> rows, ReadRowsFrom(journal, stream, position, 1, deadline));
-  return std::move(rows.front());
+  Floor floor;
+  return ReadFirstRow(journal, stream, std::max(position, Position{1}), floor, deadline);
 }
 
 absl::StatusOr<std::vector<Record>> ReadRowsFrom(Journal& journal, StreamId stream, Position from,
@@ -142,21 +142,33 @@ absl::StatusOr<std::optional<Record>> FindLastRow(Journal& journal, StreamId str
                                                   absl::FunctionRef<bool(const Record&)> accepts) {
   std::optional<Record> found;
   Floor floor;
+  absl::Status damage;  // Of the row from `high` on, which counts as refused for the moment.
   std::uint64_t low = std::max<std::uint64_t>(Raw(range.first), 1) - 1;
   std::uint64_t high = Raw(range.last) + 1;
   for (std::uint64_t step = 1; low + 1 < high; step = kSearchStepGrowth * std::min(step, high)) {
     const Position probe{high - std::min(step, (high - low) / 2)};
-    ASSIGN_OR_RETURN(std::vector<Record> rows, journal.ReadStream(stream, probe, 1, deadline));
-    RETURN_IF_ERROR(CheckBeginsFrom(journal, stream, probe, rows, floor, deadline));
-    RETURN_IF_ERROR(VerifyChecksum(rows.front()));
-    if (Raw(rows.front().position) < high && accepts(rows.front())) {
-      low = Raw(rows.front().position);
-      found = std::move(rows.front());
+    absl::StatusOr<Record> row = ReadFirstRow(journal, stream, probe, floor, deadline);
+    RETURN_IF_ERROR(absl::IsDataLoss(row.status()) ? absl::OkStatus() : row.status());
+    if (row.ok() && Raw(row->position) < high && accepts(*row)) {
+      low = Raw(row->position);
+      found = *std::move(row);
     } else {
       high = Raw(probe);
+      damage = row.status();
     }
   }
-  return found;
+  if (damage.ok()) {
+    return found;
+  }
+  // The damaged row decides nothing if the one after it is accepted.
+  const Position next = Next(DamagedPositionOf(damage).value_or(range.last));
+  if (next <= range.last) {
+    const absl::StatusOr<Record> row = ReadFirstRow(journal, stream, next, floor, deadline);
+    if (row.ok() && row->position <= range.last && accepts(*row)) {
+      return FindLastRow(journal, stream, {row->position, range.last}, deadline, accepts);
+    }
+  }
+  return damage;
 }
 
 absl::StatusOr<std::vector<Record>> ReadKeyRows(Journal& journal, StreamId stream, Position newest,

@@ -28,7 +28,7 @@ namespace engine::inline libhalo {
 // Returns whether to go on. An error ends the reading with it.
 using RowTaker = absl::FunctionRef<absl::StatusOr<bool>(const Record& row)>;
 
-// REQUIRES: `position` is not kBeforeFirst.
+// Returns the row at `position`.
 absl::StatusOr<Record> ReadRowAt(Journal& journal, StreamId stream, Position position,
                                  Deadline deadline);
 // Returns the row at `position`, or the next one that compaction has left.
@@ -48,7 +48,8 @@ absl::Status ReadRowsAt(Journal& journal, StreamId stream, std::vector<Position>
 absl::StatusOr<bool> HasCursor(Journal& journal, const StreamCursor& cursor, Deadline deadline);
 
 // Returns the last row in `range` that `accepts` accepts, of those that compaction has left.
-// `accepts` must accept all rows before one that it accepts.
+// `accepts` must accept all rows before one that it accepts. Damage fails the search only if it is
+// next to the result, so that it could have changed it.
 absl::StatusOr<std::optional<Record>> FindLastRow(Journal& journal, StreamId stream,
                                                   PositionRange range, Deadline deadline,
                                                   absl::FunctionRef<bool(const Record&)> accepts);
