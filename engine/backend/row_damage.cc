@@ -4,7 +4,6 @@
 #include <charconv>
 
 #include "engine/base/bytes.h"
-#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 
@@ -65,22 +64,6 @@ std::optional<Position> DamagedPositionOf(const absl::Status& status) {
   std::uint64_t position = 0;
   std::from_chars(digits.data(), digits.data() + digits.size(), position);
   return Position{position};
-}
-
-absl::Status CheckFollows(const Record& row, Position before, Digest digest) {
-  if (row.position != Next(before)) {
-    return MissingRow(Next(before), row);
-  }
-  if (!GUARD("compactor.checksum", row.checksum == RowChecksum(row))) {
-    return Damage(row, "the checksum does not match the row");
-  }
-  if (!GUARD("compactor.digest", row.digest == ChainDigest(digest, row))) {
-    return Damage(row, "the digest does not continue the rows before");
-  }
-  if (row.previous >= row.position) {
-    return Damage(row, "previous is not before it");
-  }
-  return absl::OkStatus();
 }
 
 void ReportHistoryChange(const std::string& stream, const StreamCursor& known,

@@ -27,9 +27,6 @@ absl::Status WithStreamName(const Catalogue& catalogue, const absl::Status& stat
 absl::Status WithDamagedPosition(Position position, absl::Status status);
 std::optional<Position> DamagedPositionOf(const absl::Status& status);
 
-// Fails with Damage unless `row` is sound and is the next one after the row at `before`.
-absl::Status CheckFollows(const Record& row, Position before, Digest digest);
-
 // Logs and counts that the store has another row than `known` at its position, or none.
 void ReportHistoryChange(const std::string& stream, const StreamCursor& known,
                          std::optional<Digest> stored, const Origin& origin);

@@ -8,6 +8,7 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/backend/row_damage.h"
+#include "engine/backend/stream_walk.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
@@ -110,19 +111,16 @@ absl::StatusOr<CompactionStep> PlanCompaction(const Floor& from, const Record* a
                       .rows = rows.size(),
                       .sum = 0,
                       .remove = {}};
-  Position before = from.position;
-  Digest digest = from.digest;
+  StreamCheck check(StreamCursor{step.stream, from.position, from.digest});
   // It stayed only because the row at the floor always does.
   if (at_floor != nullptr && IsTombstone(*at_floor)) {
     step.remove.push_back({at_floor->position, at_floor->key});
   }
   for (const Record& row : rows) {
-    RETURN_IF_ERROR(CheckFollows(row, before, digest));
+    RETURN_IF_ERROR(check.Take(row));
     if (GUARD_AGAINST("compactor.events", (row.flags & kEventRecord) != 0)) {
       return Damage(row, "the stream holds events, which are never compacted");
     }
-    before = row.position;
-    digest = row.digest;
     step.sum += row.checksum;
     if (row.previous != Position::kBeforeFirst) {
       step.remove.push_back({row.previous, row.key});
@@ -208,31 +206,32 @@ absl::Status Compactor::CompactStream(StreamTail tail, const Reach& reach,
 absl::StatusOr<bool> Compactor::Step(StreamTail& tail, const Reach& reach,
                                      CompactionReport& report) {
   const bool compacted = tail.floor.position != Position::kBeforeFirst;
+  const std::uint64_t floor = Raw(tail.floor.position);
   // The row at the floor comes along.
-  ASSIGN_OR_RETURN(const std::vector<Record> rows,
-                   journal_.ReadStream(tail.stream, tail.floor.position,
-                                       options_.rows_a_step + (compacted ? 1 : 0),
-                                       Deadline::After(reach.patience)));
-  if (compacted && (rows.empty() || rows.front().position != tail.floor.position)) {
-    ASSIGN_OR_RETURN(const auto tails, journal_.Tails(Deadline::After(reach.patience)));
-    const auto now = std::ranges::find(tails, tail.stream, &StreamTail::stream);
-    if (now != tails.end() && now->floor.position > tail.floor.position) {
-      return absl::AbortedError("another compaction has raised the floor");
+  const Position last{std::max(floor, std::min(Raw(reach.last), floor + options_.rows_a_step))};
+  StreamWalk walk(journal_, {.stream = tail.stream,
+                             .after = {Position{compacted ? floor - 1 : 0}},
+                             .last = {last},
+                             .page_rows = options_.rows_a_step + 1});
+  std::vector<Record> rows;
+  const absl::Status read = walk.ForEach(Deadline::After(reach.patience), [&](const Record& row) {
+    const bool is_floor = row.position == tail.floor.position;
+    if (!is_floor && !GUARD("compactor.retention", row.at <= reach.before)) {
+      return false;
     }
-    return absl::DataLossError(
-        absl::StrFormat("stream %d position %d: the row at the floor is gone", Raw(tail.stream),
-                        Raw(tail.floor.position)));
-  }
-  const auto first = rows.begin() + (compacted ? 1 : 0);
-  const auto end = std::find_if(first, rows.end(), [&reach](const Record& row) {
-    return !GUARD("compactor.retention", row.at <= reach.before) || row.position > reach.last;
+    rows.push_back(row);
+    return is_floor || !walk.needs_page();
   });
-  if (first == end) {
+  if (absl::IsOutOfRange(read)) {
+    return absl::AbortedError("another compaction has raised the floor");
+  }
+  RETURN_IF_ERROR(read);
+  const auto due = std::span<const Record>(rows).subspan(compacted ? 1 : 0);
+  if (due.empty()) {
     return false;
   }
   ASSIGN_OR_RETURN(const CompactionStep step,
-                   PlanCompaction(tail.floor, compacted ? &rows.front() : nullptr,
-                                  std::span<const Record>(first, end)));
+                   PlanCompaction(tail.floor, compacted ? &rows.front() : nullptr, due));
   ASSIGN_OR_RETURN(tail.floor, journal_.Compact(step, Deadline::After(reach.patience)));
   ++report.steps;
   report.passed += step.rows;

@@ -1,9 +1,7 @@
 #include "engine/sqlite/stream_reader.h"
 
-#include <absl/strings/str_format.h>
-
-#include "engine/backend/floor_proof.h"
 #include "engine/backend/row_damage.h"
+#include "engine/backend/stream_check.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -64,25 +62,17 @@ absl::StatusOr<std::uint64_t> VerifyStore(Connection& connection) {
   ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, ReadTails(connection, catalogue));
   std::uint64_t fingerprint = 0;
   for (const StreamTail& tail : tails) {
-    FloorProof floor(tail.floor);
-    StreamCursor before{tail.stream};
-    for (StreamReader reader{connection, tail}; !reader.IsDone();) {
+    StreamCheck check(tail.stream, tail.floor);
+    for (StreamReader reader{.connection = connection, .tail = tail, .checks_sums = false};
+         !reader.IsDone();) {
       std::vector<Record> rows;
       RETURN_IF_ERROR(reader.Read(rows));
       for (const Record& row : rows) {
-        if (floor.Covers(row.position)) {
-          RETURN_IF_ERROR(floor.Take(row, before));
-        } else if (!GUARD("sqlite.digest", row.digest == ChainDigest(before.digest, row))) {
-          return Damage(row, "the digest does not continue the rows before");
-        }
-        before = {row.stream, row.position, row.digest};
+        RETURN_IF_ERROR(check.Take(row));
         fingerprint += FingerprintOf(row);
       }
     }
-    if (tail.position < tail.floor.position) {
-      return absl::DataLossError(
-          absl::StrFormat("stream %d ends before its floor", Raw(tail.stream)));
-    }
+    RETURN_IF_ERROR(check.Finish());
   }
   RETURN_IF_ERROR(CheckPages(connection));
   return fingerprint;

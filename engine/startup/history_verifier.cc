@@ -2,9 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
-
-#include <absl/strings/str_format.h>
 
 #include "engine/backend/row_damage.h"
 #include "engine/base/guard.h"
@@ -14,7 +11,7 @@
 namespace engine::inline libhalo {
 namespace {
 
-constexpr int kRowsAtOnce = 1000;
+constexpr char kOtherHistory[] = "the history before it is not the one that was known";
 
 }  // namespace
 
@@ -22,74 +19,46 @@ HistoryVerifier::HistoryVerifier(Journal& journal, Cursors through,
                                  std::function<void(StreamId, const absl::Status&)> damaged)
     : journal_(journal), through_(std::move(through)), damaged_(std::move(damaged)) {}
 
-void HistoryVerifier::NextStream() {
-  ++stream_;
-  next_ = Position{1};
-  before_ = Digest::kEmpty;
-}
-
 bool HistoryVerifier::Step(Deadline deadline) {
   if (stream_ == through_.size()) {
     return false;
   }
   const StreamCursor& through = through_[stream_];
-  if (next_ > through.position) {
-    NextStream();
-    return stream_ < through_.size();
+  const absl::StatusOr<bool> has_more = CheckPage(through, deadline);
+  absl::Status status = has_more.status();
+  // The state that came from the snapshot does not fit another history either.
+  if (IsHistoryChanged(status)) {
+    status = DamageAt(through.stream, Next(walk_->cursor().position), kOtherHistory);
   }
-  const auto rows = journal_.ReadStream(through.stream, next_, kRowsAtOnce, deadline);
-  absl::Status status = rows.status();
-  if (rows.ok() && rows->empty()) {
-    status = absl::DataLossError(absl::StrFormat("stream %d position %d: the rows end here",
-                                                 Raw(through.stream), Raw(next_)));
-  }
-  for (std::size_t i = 0; status.ok() && i < rows->size(); ++i) {
-    status = Check((*rows)[i]);
-    if ((*rows)[i].position > through.position) {
-      break;
-    }
-  }
-  if (!status.ok() && !absl::IsDataLoss(status)) {
-    return true;
-  }
-  if (!status.ok()) {
+  if (absl::IsDataLoss(status)) {
     const bool is_audit =
         std::ranges::find(journal_.catalogue(), through.stream, &StreamSpec::id)->chained;
     damaged_(through.stream, is_audit ? WithReason(Reason::kAuditUnavailable, status) : status);
-    NextStream();
-  } else if (rows->back().position >= through.position) {
-    NextStream();
+  } else if (has_more.value_or(true)) {
+    return true;
   }
-  return stream_ < through_.size();
+  walk_.reset();
+  return ++stream_ < through_.size();
 }
 
-absl::Status HistoryVerifier::Check(const Record& row) {
-  const StreamCursor& through = through_[stream_];
-  if (row.position != next_) {
-    // Compaction leaves gaps, and may have made one since the page before.
-    ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal_.Tails(Deadline::Infinite()));
-    const auto tail = std::ranges::find(tails, row.stream, &StreamTail::stream);
-    if (tail == tails.end() || Position{Raw(row.position) - 1} > tail->floor.position) {
-      return MissingRow(next_, row);
+absl::StatusOr<bool> HistoryVerifier::CheckPage(const StreamCursor& through, Deadline deadline) {
+  if (!walk_) {
+    walk_.emplace(
+        journal_,
+        WalkOptions{.stream = through.stream, .last = {through.position}, .passes_gap = AnyGap});
+  }
+  do {
+    ASSIGN_OR_RETURN(const Record* const row, walk_->Next(deadline));
+    if (row == nullptr) {
+      return false;
     }
-    before_.reset();
-  }
-  if (row.position > through.position) {
-    return absl::OkStatus();  // Folded, and checked, since the start.
-  }
-  if (!GUARD("history.checksum", row.checksum == RowChecksum(row))) {
-    return Damage(row, "the checksum does not match the row");
-  }
-  if (before_.has_value() && row.digest != ChainDigest(*before_, row)) {
-    return Damage(row, "the digest does not continue the rows before");
-  }
-  if (!GUARD("history.digest", row.position != through.position || row.digest == through.digest)) {
-    return Damage(row, "the history before it is not the one that was known");
-  }
-  before_ = row.digest;
-  next_ = Next(row.position);
-  ++rows_;
-  return absl::OkStatus();
+    if (!GUARD("history.digest",
+               row->position != through.position || row->digest == through.digest)) {
+      return Damage(*row, kOtherHistory);
+    }
+    ++rows_;
+  } while (!walk_->needs_page());
+  return walk_->cursor().position < through.position;
 }
 
 }  // namespace engine::inline libhalo

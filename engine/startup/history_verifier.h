@@ -13,7 +13,7 @@
 
 #include <absl/status/status.h>
 
-#include "engine/backend/journal.h"
+#include "engine/backend/stream_walk.h"
 
 namespace engine::inline libhalo {
 
@@ -32,15 +32,14 @@ class HistoryVerifier {
   std::uint64_t rows() const { return rows_; }  // Checked so far.
 
  private:
-  absl::Status Check(const Record& row);
-  void NextStream();
+  // Returns whether the stream has more rows to check.
+  absl::StatusOr<bool> CheckPage(const StreamCursor& through, Deadline deadline);
 
   Journal& journal_;
   const Cursors through_;
   const std::function<void(StreamId, const absl::Status&)> damaged_;
   std::size_t stream_ = 0;  // In `through_`.
-  Position next_{1};
-  std::optional<Digest> before_ = Digest::kEmpty;  // Of the row before `next_`, if it is there.
+  std::optional<StreamWalk> walk_;
   std::uint64_t rows_ = 0;
 };
 

@@ -2,10 +2,8 @@
 
 #include <algorithm>
 
-#include "engine/backend/floor_proof.h"
-#include "engine/backend/row_damage.h"
+#include "engine/backend/stream_walk.h"
 #include "engine/base/bytes.h"
-#include "engine/base/guard.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
 
@@ -24,20 +22,18 @@ absl::Status LiveRows::Read(Journal& journal, Position until, const std::functio
 // Only one scan can prove these rows, because compaction goes on removing some of them. Without a
 // floor it reads the first row.
 absl::Status LiveRows::ReadToFloor(Journal& journal, const std::function<bool()>& go_on) {
-  Floor floor;
-  FloorProof proof(floor);
-  const auto is_done = [&] { return cursor_.position >= std::max(floor.position, Position{1}); };
+  StreamCheck check(cursor_);
+  const auto end = [&] { return std::max(check.floor().position, Position{1}); };
+  const auto is_done = [&] { return cursor_.position >= end(); };
   ScanOptions options{.after = {cursor_}};
   // A backend that can skip rows sends only the last one of those above the floor.
   std::vector<PositionRange> needed;
   options.needed = [&](StreamId /*stream*/) { return std::span<const PositionRange>(needed); };
   options.on_tails = [&](std::span<const StreamTail> tails) {
     const StreamTail& tail = *std::ranges::find(tails, cursor_.stream, &StreamTail::stream);
-    floor = tail.floor;
-    proof = FloorProof(floor);
-    const Position end = std::max(floor.position, Position{1});
-    if (tail.position > end) {
-      needed = {{Position{1}, end}, {tail.position, tail.position}};
+    check = StreamCheck(tail.stream, tail.floor);
+    if (tail.position > end()) {
+      needed = {{Position{1}, end()}, {tail.position, tail.position}};
     }
     return absl::OkStatus();
   };
@@ -46,18 +42,7 @@ absl::Status LiveRows::ReadToFloor(Journal& journal, const std::function<bool()>
       if (is_done()) {
         break;
       }
-      if (floor.position == Position::kBeforeFirst && row.position != Position{1}) {
-        return MissingRow(Position{1}, row);
-      }
-      if (floor.position == Position::kBeforeFirst) {
-        RETURN_IF_ERROR(CheckFollows(row, cursor_.position, cursor_.digest));
-      } else if (row.checksum != RowChecksum(row)) {
-        return Damage(row, "the checksum does not match the row");
-      } else {
-        RETURN_IF_ERROR(proof.Covers(row.position)
-                            ? proof.Take(row, cursor_)
-                            : Damage(row, "the row at the floor is missing"));
-      }
+      RETURN_IF_ERROR(check.Take(row));
       Add(row);
     }
     return go_on() ? absl::OkStatus() : absl::CancelledError("the term has ended");
@@ -66,29 +51,18 @@ absl::Status LiveRows::ReadToFloor(Journal& journal, const std::function<bool()>
   return is_done() ? absl::OkStatus() : absl::AbortedError("the stream has become shorter");
 }
 
-// The page begins with the row at the cursor, which tells damage from another history.
 absl::Status LiveRows::ReadNextPage(Journal& journal, Position until) {
   constexpr std::uint64_t kPageRows = 250;  // The allocator keeps the memory of a page.
-  const Deadline deadline = Deadline::After(std::chrono::seconds(30));
-  const auto limit = static_cast<int>(std::min(Raw(until) - Raw(cursor_.position), kPageRows));
-  ASSIGN_OR_RETURN(const std::vector<Record> rows,
-                   journal.ReadStream(cursor_.stream, cursor_.position, limit + 1, deadline));
-  if (rows.size() < 2 || !GUARD("live-rows.same-history", rows.front().digest == cursor_.digest)) {
-    return absl::AbortedError("the history has changed, or was compacted");
-  }
-  for (const Record& row : std::span(rows).subspan(1)) {
-    if (row.position != Next(cursor_.position)) {
-      // One reply has both the floor and the rows, so a failover causes no false alarm.
-      ASSIGN_OR_RETURN(const News news, journal.ReadAfter({cursor_}, deadline));
-      if (GUARD_AGAINST("live-rows.compacted", news.rows.empty() || news.rows.front().position ==
-                                                                        Next(cursor_.position))) {
-        return absl::AbortedError("the stream was compacted");
-      }
-    }
-    RETURN_IF_ERROR(CheckFollows(row, cursor_.position, cursor_.digest));
-    Add(row);
-  }
-  return absl::OkStatus();
+  StreamWalk walk(journal,
+                  {.stream = cursor_.stream,
+                   .after = {cursor_.position, cursor_.digest},
+                   .last = {std::min(until, Position{Raw(cursor_.position) + kPageRows})}});
+  const absl::Status status =
+      walk.ForEach(Deadline::After(std::chrono::seconds(30)), [&](const Record& row) {
+        Add(row);
+        return !walk.needs_page();
+      });
+  return absl::IsOutOfRange(status) ? absl::AbortedError("the stream was compacted") : status;
 }
 
 void LiveRows::Add(const Record& row) {

@@ -5,41 +5,12 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/backend/row_damage.h"
+#include "engine/backend/stream_check.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
-#include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 
 namespace engine::inline libhalo {
-namespace {
-
-absl::Status CheckNextRow(const Record& record, const FollowedStream& followed, FloorProof* floor) {
-  const bool sparse = floor != nullptr && floor->Covers(record.position);
-  if (floor != nullptr && !sparse && !floor->complete()) {
-    return Damage(record, "the row at the floor is missing");
-  }
-  if (!sparse && !GUARD("follower.dense", record.position == Next(followed.cursor.position))) {
-    return MissingRow(Next(followed.cursor.position), record);
-  }
-  if (!GUARD("follower.checksum", record.checksum == RowChecksum(record))) {
-    return Damage(record, "the checksum does not match the row");
-  }
-  if (sparse) {
-    RETURN_IF_ERROR(floor->Take(record, followed.cursor));
-  } else if (!GUARD("follower.digest",
-                    record.digest == ChainDigest(followed.cursor.digest, record))) {
-    return Damage(record, "the digest does not continue the known history");
-  }
-  if (record.tx < followed.tx || record.at < followed.at) {
-    return Damage(record, "transaction or time goes back");
-  }
-  if (record.previous >= record.position) {
-    return Damage(record, "previous is not before it");
-  }
-  return absl::OkStatus();
-}
-
-}  // namespace
 
 std::vector<FollowedStream> FollowedStream::Of(
     std::vector<std::unique_ptr<Projection>> projections) {
@@ -64,8 +35,10 @@ bool FollowedStream::Fold(const Record& record, FloorProof* floor) {
   if (known && (record.position != cursor.position || record.digest == cursor.digest)) {
     return false;
   }
+  StreamCheck check(cursor, tx, at);
   absl::Status verdict = known ? Damage(record, "another row is known at this position")
-                               : CheckNextRow(record, *this, floor);
+                         : floor == nullptr ? check.Take(record)
+                                            : check.Take(record, *floor);
   if (verdict.ok()) {
     verdict = projection->Apply(record);
   }

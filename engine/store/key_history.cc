@@ -3,6 +3,7 @@
 #include <deque>
 
 #include "engine/backend/row_damage.h"
+#include "engine/backend/stream_walk.h"
 #include "engine/base/guard.h"
 #include "engine/store/call.h"
 #include "engine/store/past.h"
@@ -23,6 +24,10 @@ struct HistoryPart {
 
 absl::Status HistoryMovedError() {
   return absl::UnavailableError("the key's records changed while they were read");
+}
+
+bool IsGone(const absl::Status& read) {
+  return absl::IsOutOfRange(read) || IsHistoryChanged(read);
 }
 
 // Returns a function for KeyHistory::Walk that appends all pages to `records`.
@@ -106,26 +111,19 @@ absl::StatusOr<std::optional<std::vector<Record>>> KeyHistory::ScanForward(
   }
   std::vector<Record> page;
   const Position last_tried{Raw(before.position()) + row.records};
-  while (before.position() < row.position) {
-    if (cancelled_ || before.position() >= last_tried) {
+  StreamWalk walk(journal, {.stream = table_.id(),
+                            .after = {before.position(), before.digest()},
+                            .last = {row.position}});
+  while (walk.cursor().position < row.position && page.size() < options.limit) {
+    if (walk.needs_page() && (cancelled_ || walk.cursor().position >= last_tried)) {
       return std::nullopt;
     }
-    ASSIGN_OR_RETURN(std::vector<Record> rows,
-                     journal.ReadStream(table_.id(), Next(before.position()),
-                                        static_cast<int>(kHistoryPageRows), deadline_));
-    if (rows.empty()) {
-      return HistoryMovedError();
+    ASSIGN_OR_RETURN(const Record* const record, UnavailableIfHistoryChanged(walk.Next(deadline_)));
+    if (options.until && record->at >= *options.until) {
+      break;
     }
-    for (Record& record : rows) {
-      RETURN_IF_ERROR(CheckFollows(record, before.position(), before.digest()));
-      before = Checkpoint::After(record);
-      if (page.size() == options.limit || record.position > row.position ||
-          (options.until && record.at >= *options.until)) {
-        return page;
-      }
-      if (record.key == key_) {
-        page.push_back(std::move(record));
-      }
+    if (record->key == key_) {
+      page.push_back(*record);
     }
   }
   return page;
@@ -137,10 +135,13 @@ absl::StatusOr<bool> KeyHistory::IsOwnRecord(Checkpoint after) const {
       after.position() > row->position) {
     return false;
   }
-  ASSIGN_OR_RETURN(
-      const std::vector<Record> found,
-      core_.runtime().journal().ReadKeyHistory(table_.id(), after.position(), 1, deadline_));
-  return !found.empty() && Checkpoint::After(found.front()) == after && found.front().key == key_;
+  const absl::StatusOr<Record> found =
+      ReadRowAt(core_.runtime().journal(), table_.id(), after.position(), deadline_);
+  if (IsGone(found.status())) {
+    return false;
+  }
+  RETURN_IF_ERROR(found.status());
+  return Checkpoint::After(*found) == after && found->key == key_;
 }
 
 absl::Status KeyHistory::WalkBack(Checkpoint newest, std::size_t wanted,
@@ -241,16 +242,12 @@ absl::Status KeyHistory::Walk(std::size_t limit, TakePage take) const {
 absl::Status KeyHistory::WalkFrom(Checkpoint newest, std::size_t limit, TakePage take) const {
   for (std::size_t repeated = 0; !cancelled_; repeated = 1) {
     const auto wanted = static_cast<int>(std::min(limit + repeated, kHistoryPageRows));
-    ASSIGN_OR_RETURN(std::vector<Record> page,
-                     core_.runtime().journal().ReadKeyHistory(table_.id(), newest.position(),
-                                                              wanted, deadline_));
-    if (page.empty() || !GUARD("library.one-history", Checkpoint::After(page.front()) == newest)) {
+    auto rows =
+        ReadKeyRows(core_.runtime().journal(), table_.id(), newest.position(), wanted, deadline_);
+    RETURN_IF_ERROR(IsGone(rows.status()) ? HistoryMovedError() : rows.status());
+    std::vector<Record> page = *std::move(rows);
+    if (!GUARD("library.one-history", Checkpoint::After(page.front()) == newest)) {
       return HistoryMovedError();
-    }
-    for (const Record& record : page) {
-      if (!GUARD("library.history-checksum", record.checksum == RowChecksum(record))) {
-        return Damage(record, "the checksum does not match the row");
-      }
     }
     const bool is_last = page.size() == 1 || page.back().previous == Position::kBeforeFirst;
     newest = Checkpoint::After(page.back());
