@@ -4,6 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/backend/reader.h"
 #include "engine/base/bytes.h"
 #include "engine/base/checksum.h"
 #include "engine/base/guard.h"
@@ -255,13 +256,15 @@ std::vector<StreamCheckpoint> SkipToNewestRows(Journal& journal, std::uint64_t n
         continue;
       }
       const Position first{Raw(tail.position) - newest + 1};
-      ASSIGN_OR_RETURN(const auto rows, journal.ReadStream(tail.stream, first, 1, RowDeadline()));
-      for (const Record& row : rows) {
-        found.push_back({.stream = tail.stream,
-                         .floor = {first, row.digest, 1, row.checksum},
-                         .rows = {{first, first}},
-                         .is_partial = true});
+      const absl::StatusOr<Record> row = ReadRowAt(journal, tail.stream, first, RowDeadline());
+      if (absl::IsDataLoss(row.status())) {
+        continue;  // The replay of the whole stream reports it.
       }
+      RETURN_IF_ERROR(UnavailableIfHistoryChanged(row.status()));
+      found.push_back({.stream = tail.stream,
+                       .floor = {first, row->digest, 1, row->checksum},
+                       .rows = {{first, first}},
+                       .is_partial = true});
     }
     return absl::OkStatus();
   });

@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
+#include "engine/backend/reader.h"
 #include "engine/backend/row_damage.h"
 #include "engine/backend/stream_name.h"
 #include "engine/base/bytes.h"
@@ -100,26 +101,6 @@ absl::Status Disagreement(const Standing& standing) {
   return absl::OkStatus();
 }
 
-// What the store has at the cursor. Nothing is read where the stream ends there: the row may lie
-// where nothing was read for long.
-absl::StatusOr<std::optional<Digest>> StoredDigest(Journal& journal, const StreamCursor& cursor,
-                                                   const StreamTail& tail, Deadline deadline) {
-  if (cursor.position == tail.position) {
-    return tail.digest;
-  }
-  ASSIGN_OR_RETURN(const std::vector<Record> rows,
-                   journal.ReadStream(cursor.stream, cursor.position, 1, deadline));
-  const bool found = !rows.empty() && rows.front().position == cursor.position;
-  return found ? std::optional(rows.front().digest) : std::nullopt;
-}
-
-// Reads the floor again, because another replica may have raised it since the tails were read.
-absl::StatusOr<bool> IsBelowFloor(Journal& journal, const StreamCursor& cursor, Deadline deadline) {
-  ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(deadline));
-  const auto tail = std::ranges::find(tails, cursor.stream, &StreamTail::stream);
-  return tail != tails.end() && cursor.position < tail->floor.position;
-}
-
 absl::StatusOr<Standing> StandingOf(Journal& journal, const StreamCursor& saved,
                                     const std::vector<StreamTail>& tails, Deadline deadline) {
   using enum Standing::Kind;
@@ -133,11 +114,15 @@ absl::StatusOr<Standing> StandingOf(Journal& journal, const StreamCursor& saved,
   if (saved.position > tail->position) {
     return Standing{saved, kEndsBefore};
   }
-  ASSIGN_OR_RETURN(const std::optional<Digest> stored,
-                   StoredDigest(journal, saved, *tail, deadline));
-  if (!stored.has_value()) {
-    ASSIGN_OR_RETURN(const bool is_compacted, IsBelowFloor(journal, saved, deadline));
-    return Standing{saved, is_compacted ? kCompacted : kDiffers};
+  Digest stored = tail->digest;
+  // Nothing is read where the stream ends there: the row may lie where nothing was read for long.
+  if (saved.position != tail->position) {
+    const absl::StatusOr<Record> row = ReadRowAt(journal, saved.stream, saved.position, deadline);
+    if (absl::IsOutOfRange(row.status()) || IsHistoryChanged(row.status())) {
+      return Standing{saved, IsHistoryChanged(row.status()) ? kDiffers : kCompacted};
+    }
+    RETURN_IF_ERROR(row.status());
+    stored = row->digest;
   }
   if (!GUARD("snapshot.agrees", stored == saved.digest)) {
     return Standing{saved, kDiffers, stored};

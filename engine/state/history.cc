@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "engine/backend/reader.h"
 #include "engine/backend/row_damage.h"
 #include "engine/backend/stream_name.h"
 #include "engine/base/bytes.h"
@@ -83,13 +84,13 @@ absl::Status CheckStopped(Journal& journal, Follower& follower, const View& view
         tail == tails.end() || stream.position < tail->floor.position) {
       continue;
     }
-    ASSIGN_OR_RETURN(const std::vector<Record> rows,
-                     journal.ReadStream(stream.stream, stream.position, 1, deadline));
-    Compared compared{.ours = {stream.stream, stream.position, stream.digest},
-                      .theirs = std::nullopt};
-    if (!rows.empty() && rows.front().position == stream.position) {
-      compared.theirs = rows.front().digest;
+    const absl::StatusOr<Record> row = ReadRowAt(journal, stream.stream, stream.position, deadline);
+    if (absl::IsDataLoss(row.status()) || absl::IsOutOfRange(row.status())) {
+      continue;  // The row cannot tell, so the stream stays stopped.
     }
+    RETURN_IF_ERROR(IsHistoryChanged(row.status()) ? absl::OkStatus() : row.status());
+    const Compared compared{.ours = {stream.stream, stream.position, stream.digest},
+                            .theirs = row.ok() ? std::optional(row->digest) : std::nullopt};
     if (!GUARD("history.stopped", !compared.Differs())) {
       Tell(journal, follower, compared, {});
       const StreamId streams[] = {stream.stream};

@@ -4,6 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/backend/reader.h"
 #include "engine/backend/stream_name.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -18,10 +19,11 @@ std::uint64_t CountRows(Position after, Position end, const Floor& floor) {
 }
 
 absl::StatusOr<bool> IsInJournal(Journal& journal, const StreamCursor& cursor, Deadline deadline) {
-  ASSIGN_OR_RETURN(const std::vector<Record> rows,
-                   journal.ReadStream(cursor.stream, cursor.position, 1, deadline));
-  return GUARD("disk.same-history", !rows.empty() && rows.front().position == cursor.position &&
-                                        rows.front().digest == cursor.digest);
+  const absl::StatusOr<bool> has = HasCursor(journal, cursor, deadline);
+  // The replay that follows passes a gap of compaction, and reports damage.
+  const bool is_unknown = absl::IsOutOfRange(has.status()) || absl::IsDataLoss(has.status());
+  RETURN_IF_ERROR(is_unknown ? absl::OkStatus() : has.status());
+  return GUARD("disk.same-history", has.value_or(false));
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "engine/store/core.h"
 
+#include "engine/backend/reader.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
@@ -21,7 +22,7 @@ absl::StatusOr<std::vector<Record>> ReadPageRows(Journal& journal, StreamId stre
                                                  int limit, Deadline deadline) {
   std::vector<Record> rows;
   RETURN_IF_ERROR(CatchOutOfMemory([&]() -> absl::Status {
-    ASSIGN_OR_RETURN(rows, journal.ReadStream(stream, from, limit, deadline));
+    ASSIGN_OR_RETURN(rows, ReadUncheckedRows(journal, stream, from, limit, deadline));
     return absl::OkStatus();
   }));
   return rows;

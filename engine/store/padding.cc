@@ -4,6 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/backend/reader.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
 #include "engine/store/call.h"
@@ -67,18 +68,20 @@ absl::Status RaiseFloor(StoreCore& core, const Stream& table, Position to, Durat
 
 absl::Status FinishTable(StoreCore& core, const Stream& table, const StreamTail& tail,
                          Timestamp old) {
-  const auto read = [&](Position from, int count) {
-    return core.runtime().journal().ReadStream(table.id(), from, count,
-                                               Deadline::After(kPaddingTimeout));
-  };
-  ASSIGN_OR_RETURN(const std::vector<Record> first, read(tail.floor.position, 2));
-  ASSIGN_OR_RETURN(const std::vector<Record> last, read(tail.position, 1));
-  if (first.size() < 2 || last.empty()) {
+  if (Raw(tail.position) < 2) {
+    return absl::OkStatus();
+  }
+  Journal& journal = core.runtime().journal();
+  const Deadline deadline = Deadline::After(kPaddingTimeout);
+  ASSIGN_OR_RETURN(const std::vector<Record> first,
+                   ReadRowsFrom(journal, table.id(), tail.floor.position, 2, deadline));
+  ASSIGN_OR_RETURN(const Record last, ReadRowFrom(journal, table.id(), tail.position, deadline));
+  if (first.size() < 2) {
     return absl::OkStatus();
   }
   const bool floor_has_key = first[0].position == tail.floor.position && IsRemoval(first[0]);
   if (tail.position == Next(tail.floor.position)) {
-    if (last[0].at <= old && (floor_has_key || last[0].previous != Position::kBeforeFirst)) {
+    if (last.at <= old && (floor_has_key || last.previous != Position::kBeforeFirst)) {
       ASSIGN_OR_RETURN(const Padding padding, Pad(core, table, kPaddingKey, kPaddingTimeout));
       // A write may have come first, and its history must stay.
       const bool is_next = GUARD("library.keeps-young", padding.first == Next(tail.position));
@@ -88,8 +91,8 @@ absl::Status FinishTable(StoreCore& core, const Stream& table, const StreamTail&
     RETURN_IF_ERROR(RaiseFloor(core, table, first[1].position, kPaddingTimeout));
   }
   // Otherwise the key would stay at the floor until the next record is old too.
-  return IsRemoval(last[0]) ? Pad(core, table, kPaddingKey, kPaddingTimeout).status()
-                            : absl::OkStatus();
+  return IsRemoval(last) ? Pad(core, table, kPaddingKey, kPaddingTimeout).status()
+                         : absl::OkStatus();
 }
 
 absl::Status ClearFreeSpace(StoreCore& core, Duration timeout) {
@@ -142,6 +145,7 @@ std::optional<Record> RecordBeforePadding(const Record& row) {
 
 absl::Status FinishCompaction(StoreCore& core, Timestamp now, const Retentions& retentions) {
   std::vector<StreamTail> tails;
+  absl::Status damage;
   for (const Stream& table : core.streams()) {
     if (!retentions.contains(table.id()) || table.id() == CheckpointTable().id()) {
       continue;
@@ -151,9 +155,12 @@ absl::Status FinishCompaction(StoreCore& core, Timestamp now, const Retentions& 
     }
     const StreamTail& tail = *std::ranges::find(tails, table.id(), &StreamTail::stream);
     const Timestamp old{now.micros - retentions.at(table.id()) / std::chrono::microseconds(1)};
-    RETURN_IF_ERROR(FinishTable(core, table, tail, old));
+    const absl::Status status = UnavailableIfHistoryChanged(FinishTable(core, table, tail, old));
+    // A damaged table does not hold up the others.
+    RETURN_IF_ERROR(absl::IsDataLoss(status) ? absl::OkStatus() : status);
+    damage.Update(status);
   }
-  return absl::OkStatus();
+  return damage;
 }
 
 absl::Status Store::Purge(const Stream& table, std::optional<Duration> timeout) {

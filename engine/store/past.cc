@@ -1,5 +1,6 @@
 #include "engine/store/past.h"
 
+#include "engine/backend/reader.h"
 #include "engine/past.h"
 #include "engine/state/stream_loader.h"
 #include "engine/store/backend.h"
@@ -25,27 +26,17 @@ struct Reach {
   Record last = {};
 };
 
-// Neither times nor transactions ever fall, so it searches by halves. For a point below the floor
-// it finds no transaction, and the replay then fails with kOutOfRange.
+// For a point below the floor it finds no transaction, and the replay then fails with kOutOfRange.
 absl::StatusOr<Reach> ReachOf(Journal& journal, const Stream& stream, const StreamTail& tail,
                               const AsOf& point, Deadline deadline) {
-  Reach reach;
-  for (std::uint64_t low = std::max<std::uint64_t>(Raw(tail.floor.position), 1),
-                     high = Raw(tail.position);
-       low <= high;) {
-    const std::uint64_t middle = low + (high - low) / 2;
-    ASSIGN_OR_RETURN(const auto rows,
-                     journal.ReadStream(stream.id(), Position{middle}, 1, deadline));
-    // Padding changes no state, so it counts from the record before it.
-    const Record last = rows.empty() ? Record() : RecordBeforePadding(rows[0]).value_or(rows[0]);
-    if (!rows.empty() && point.Includes(last)) {
-      reach = {rows[0].tx, last};
-      low = middle + 1;
-    } else {
-      high = middle - 1;
-    }
-  }
-  return reach;
+  // Padding changes no state, so it counts from the record before it.
+  const auto counted = [](const Record& row) { return RecordBeforePadding(row).value_or(row); };
+  const auto is_included = [&](const Record& row) { return point.Includes(counted(row)); };
+  ASSIGN_OR_RETURN(
+      const std::optional<Record> row,
+      UnavailableIfHistoryChanged(FindLastRow(
+          journal, stream.id(), {tail.floor.position, tail.position}, deadline, is_included)));
+  return row ? Reach{row->tx, counted(*row)} : Reach();
 }
 
 // Returns the stream as of `point`. Its health is kOutOfRange if it was compacted past that. The

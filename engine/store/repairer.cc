@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "engine/backend/reader.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/store/core.h"
@@ -69,14 +70,15 @@ absl::Status Repairer::ReadFloors() {
   const Deadline deadline = Deadline::After(kFloorsTimeout);
   ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(deadline));
   compacted_ = {};
+  absl::Status status;
   for (const StreamTail& tail : tails) {
     if (Raw(tail.stream) < kFirstOwnStream && tail.floor.position != Position::kBeforeFirst) {
-      ASSIGN_OR_RETURN(const auto rows,
-                       journal.ReadStream(tail.stream, tail.floor.position, 1, deadline));
-      compacted_ = rows.empty() ? compacted_ : std::max(compacted_, {rows[0].tx, rows[0].at});
+      const auto row = ReadRowFrom(journal, tail.stream, tail.floor.position, deadline);
+      status.Update(row.status());
+      compacted_ = row.ok() ? std::max(compacted_, {row->tx, row->at}) : compacted_;
     }
   }
-  return absl::OkStatus();
+  return status;
 }
 
 void Repairer::RemovePurgedSnapshots() {

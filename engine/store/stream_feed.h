@@ -1,4 +1,4 @@
-// StreamFeed hands out one stream's records in order, and checks that each continues the history.
+// StreamFeed is a subscriber's walk through one stream, over the pages that all subscribers share.
 
 #pragma once
 
@@ -13,36 +13,29 @@ class StreamFeed {
   // It has the records from `after` to the stream's end in `view`, which must outlive it.
   // `streams` is the number of streams that the subscriber follows.
   StreamFeed(StoreCore& core, const View& view, const Stream& stream, Checkpoint after,
-             std::size_t streams)
-      : core_(core),
-        view_(view),
-        stream_(stream),
-        end_(*view.Find(stream.id())),
-        streams_(streams),
-        after_(after) {}
+             std::size_t streams);
+  StreamFeed(const StreamFeed&) = delete;
+  StreamFeed& operator=(const StreamFeed&) = delete;
 
   // Returns the next record, or null at the end. It blocks if it needs a new page, tries that once,
   // and fails as Subscription::Next does.
   absl::StatusOr<const Record*> Peek(Deadline deadline);
   // Returns that record, and moves past it. REQUIRES: Peek has returned it.
-  Record Take();
+  const Record& Take();
 
  private:
-  absl::Status TurnPage(Deadline deadline);
-  absl::StatusOr<JournalPagePtr> ReadNextPage(Deadline deadline) const;
-  absl::Status CheckNext(Deadline deadline) const;
-  absl::Status ExplainGap(Deadline deadline) const;
-  absl::Status HistoryChangedError() const;
+  absl::StatusOr<std::span<const Record>> ReadPage(Position from, Deadline deadline);
+  void UseUpPage() const;
+  absl::Status ErrorForSubscriber(const absl::Status& status, Deadline deadline) const;
 
   StoreCore& core_;
   const View& view_;
   const Stream& stream_;
   const StreamView& end_;
   const std::size_t streams_;
-  Checkpoint after_;
+  const Checkpoint after_;
   JournalPagePtr page_;
-  std::span<const Record> rest_;  // The records of `page_` that follow `after_`.
-  bool has_taken_ = false;
+  StreamWalk walk_;
 };
 
 }  // namespace engine::inline libhalo

@@ -1,6 +1,6 @@
 #include "engine/store/subscription.h"
 
-#include <queue>
+#include <deque>
 
 #include <absl/strings/str_format.h>
 
@@ -128,37 +128,21 @@ absl::Status CheckSubscribed(const StoreCore& core, std::vector<Stream>& streams
 absl::StatusOr<std::vector<Record>> ReadPage(StoreCore& core, const View& view,
                                              const std::vector<Stream>& streams,
                                              const MergedCheckpoint& after, Deadline deadline) {
-  std::vector<StreamFeed> feeds;
-  feeds.reserve(streams.size());
-  // It has the transaction of each feed's next record, and the feed's index.
-  using Head = std::pair<Tx, std::size_t>;
-  std::priority_queue<Head, std::vector<Head>, std::greater<>> heads;
-  const auto enqueue = [&](std::size_t feed) -> absl::Status {
-    ASSIGN_OR_RETURN(const Record* next, feeds[feed].Peek(deadline));
-    if (next != nullptr) {
-      heads.emplace(next->tx, feed);
-    }
-    return absl::OkStatus();
-  };
+  std::deque<StreamFeed> feeds;
   std::uint64_t behind = 0;
   for (const Stream& stream : streams) {
     const Checkpoint place = after.Of(stream.id());
     feeds.emplace_back(core, view, stream, place, streams.size());
-    RETURN_IF_ERROR(enqueue(feeds.size() - 1));
     behind += Raw(view.Find(stream.id())->position) - Raw(place.position());
   }
   std::vector<Record> page;
   page.reserve(std::min(behind, kSubscriptionPageRows));
-  for (std::size_t bytes = 0; !heads.empty();) {
-    const std::size_t feed = heads.top().second;
-    heads.pop();
-    const Record& record = page.emplace_back(feeds[feed].Take());
+  std::size_t bytes = 0;
+  RETURN_IF_ERROR(MergeWalks(feeds, deadline, [&](const Record& record) {
+    page.push_back(record);
     bytes += RowCost(record.key.size(), record.payload.size());
-    if (page.size() == kSubscriptionPageRows || bytes >= kNewsPageBytes) {
-      break;
-    }
-    RETURN_IF_ERROR(enqueue(feed));
-  }
+    return page.size() < kSubscriptionPageRows && bytes < kNewsPageBytes;
+  }));
   RETURN_IF_ERROR(core.AddMetadata(view, page, deadline));
   return page;
 }

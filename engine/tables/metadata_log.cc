@@ -4,9 +4,9 @@
 
 #include <absl/strings/str_format.h>
 
-#include "engine/backend/row_damage.h"
+#include "engine/backend/reader.h"
+#include "engine/backend/stream_check.h"
 #include "engine/base/bytes.h"
-#include "engine/base/guard.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -32,8 +32,10 @@ Metadata ParseMetadata(std::string_view text) {
 // as much, so each known row bounds where another can be.
 class MetadataSearch {
  public:
-  MetadataSearch(Journal& journal, Position end, Deadline deadline)
-      : journal_(journal), end_(Raw(end)), deadline_(deadline) {}
+  using ReadPage = decltype(&ReadRowsFrom);
+
+  MetadataSearch(Journal& journal, ReadPage read, Position end, Deadline deadline)
+      : journal_(journal), read_(read), end_(Raw(end)), deadline_(deadline) {}
 
   // Returns null if no row has that `tx`. It reads ahead for `wanted` calls. REQUIRES: `tx` rises.
   absl::StatusOr<const Record*> Find(Tx tx, std::size_t wanted) {
@@ -58,8 +60,8 @@ class MetadataSearch {
       const std::uint64_t from =
           are_few ? first : std::clamp(Guess(tx, above, halves), first, last);
       const std::uint64_t count = are_few ? std::min(last - first + wanted, kMetadataPageRows) : 1;
-      ASSIGN_OR_RETURN(rows_, journal_.ReadStream(kMetadataStream, Position{from},
-                                                  static_cast<int>(count), deadline_));
+      ASSIGN_OR_RETURN(rows_, read_(journal_, kMetadataStream, Position{from},
+                                    static_cast<int>(count), deadline_));
       // Rows that break the order would keep the search from ending.
       if (rows_.empty() || rows_.front().position != Position{from} ||
           Raw(rows_.front().tx) <= below_.tx || !std::ranges::is_sorted(rows_, {}, &Record::tx)) {
@@ -89,6 +91,7 @@ class MetadataSearch {
   }
 
   Journal& journal_;
+  const ReadPage read_;
   const std::uint64_t end_;
   const Deadline deadline_;
   Known below_;
@@ -135,7 +138,8 @@ absl::Status AttachMetadata(Journal& journal, Position end, std::span<Record> re
     }
   }
   std::ranges::sort(wanting, {}, &Record::tx);
-  MetadataSearch search(journal, end, deadline);
+  // Only the rows that are found need a check, so damage concerns only its own write.
+  MetadataSearch search(journal, ReadUncheckedRows, end, deadline);
   for (std::size_t i = 0; i < wanting.size(); ++i) {
     Record& record = *wanting[i];
     if (i > 0 && wanting[i - 1]->tx == record.tx) {
@@ -143,15 +147,19 @@ absl::Status AttachMetadata(Journal& journal, Position end, std::span<Record> re
       continue;
     }
     ASSIGN_OR_RETURN(const Record* row, search.Find(record.tx, wanting.size() - i));
+    if (row != nullptr) {
+      RETURN_IF_ERROR(VerifyChecksum(*row));
+    } else {
+      // A damaged row may have misled the search.
+      MetadataSearch checked(journal, ReadRowsFrom, end, deadline);
+      RETURN_IF_ERROR(UnavailableIfHistoryChanged(checked.Find(record.tx, 1).status()));
+    }
     // After a restore, another write can have that number. Its time tells them apart.
     if (row == nullptr || row->at != record.at) {
       return absl::UnavailableError(
           absl::StrFormat("halo-metadata lacks the record of write %d; the store was restored just "
                           "now, or is damaged",
                           Raw(record.tx)));
-    }
-    if (!GUARD("library.metadata-checksum", row->checksum == RowChecksum(*row))) {
-      return Damage(*row, "the checksum does not match the row");
     }
     record.metadata = ParseMetadata(row->payload.view());
   }
