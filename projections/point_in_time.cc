@@ -4,9 +4,9 @@
 #include <optional>
 #include <vector>
 
+#include "engine/backend/stream_walk.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "projections/stream_rows.h"
 #include "schemas/codec.h"
 #include "schemas/renewal.h"
 #include "schemas/status_generated.h"
@@ -44,13 +44,15 @@ class TimeSearch {
     }
     ReadClock(newest);
     if (seq > 0) {
-      ASSIGN_OR_RETURN(const engine::Record row, ReadRow(schemas::kAuditStream, seq));
+      ASSIGN_OR_RETURN(
+          const engine::Record row,
+          engine::ReadRowAt(journal_, schemas::kAuditStream, engine::Position{seq}, deadline_));
       Include(row);
     }
     for (const engine::StreamTail& tail : tails) {
-      ASSIGN_OR_RETURN(const engine::Position next, SkipEarlierRows(tail));
+      ASSIGN_OR_RETURN(const engine::Position skipped, SkipEarlierRows(tail));
       if (tail.stream == schemas::kAuditStream || tail.stream == schemas::kStatusesStream) {
-        RETURN_IF_ERROR(FollowClockTimes(tail.stream, next));
+        RETURN_IF_ERROR(FollowClockTimes(tail, skipped));
       }
     }
     // Rows that have only times in the future exist now, so a question about now must see them.
@@ -76,10 +78,6 @@ class TimeSearch {
     }
   }
 
-  absl::StatusOr<engine::Record> ReadRow(engine::StreamId stream, std::uint64_t position) {
-    return ReadRowAt(journal_, stream, engine::Position{position}, deadline_);
-  }
-
   void Include(const engine::Record& row) {
     if (row.tx > found_) {
       found_ = row.tx;
@@ -87,46 +85,45 @@ class TimeSearch {
     }
   }
 
-  // Bisects a stream. Returns the first position that is not known to be at or before the time.
+  // Returns the last position that is known to be at or before the time, or lies below the floor.
   absl::StatusOr<engine::Position> SkipEarlierRows(const engine::StreamTail& tail) {
-    std::uint64_t first = std::max<std::uint64_t>(engine::Raw(tail.floor.position), 1);
-    std::uint64_t end = engine::Raw(tail.position) + 1;
-    while (first < end) {
-      const std::uint64_t middle = first + (end - first) / 2;
-      ASSIGN_OR_RETURN(const engine::Record row, ReadRow(tail.stream, middle));
-      if (row.at <= time_ || row.tx <= found_) {
-        Include(row);
-        first = middle + 1;
-      } else {
-        end = middle;
-      }
+    const auto is_earlier = [this](const engine::Record& row) {
+      return row.at <= time_ || row.tx <= found_;
+    };
+    ASSIGN_OR_RETURN(
+        const std::optional<engine::Record> row,
+        engine::FindLastRow(journal_, tail.stream, {tail.floor.position, tail.position}, deadline_,
+                            is_earlier));
+    if (!row) {
+      return engine::Position{std::max<std::uint64_t>(engine::Raw(tail.floor.position), 1) - 1};
     }
-    return engine::Position{first};
+    Include(*row);
+    return row->position;
   }
 
   // Reads on until a row is known to be later. If the clock was never set back, the first one is.
-  absl::Status FollowClockTimes(engine::StreamId stream, engine::Position next) {
-    for (int count = 1;; count = kPageRows) {
-      ASSIGN_OR_RETURN(const auto rows, journal_.ReadStream(stream, next, count, deadline_));
-      for (const engine::Record& row : rows) {
-        if (row.tx > limit_) {
-          return absl::OkStatus();
-        }
-        const bool is_ahead = row.at > now_ || row.at == found_at_;
-        const std::optional<engine::Timestamp> written = is_ahead ? ClockTimeOf(row) : row.at;
-        if (written && *written <= time_) {
-          Include(row);
-        } else if (written && *written <= now_) {
-          limit_ = engine::Tx{engine::Raw(row.tx) - 1};
-          has_later_row_ = true;
-          return absl::OkStatus();
-        }
+  absl::Status FollowClockTimes(const engine::StreamTail& tail, engine::Position after) {
+    engine::StreamWalk walk(journal_, {.stream = tail.stream,
+                                       .after = {after},
+                                       .last = {tail.position},
+                                       .passes_gap = engine::AnyGap,
+                                       .page_rows = kPageRows,
+                                       .first_page_rows = 1});
+    return walk.ForEach(deadline_, [this](const engine::Record& row) {
+      if (row.tx > limit_) {
+        return false;
       }
-      if (rows.empty()) {
-        return absl::OkStatus();
+      const bool is_ahead = row.at > now_ || row.at == found_at_;
+      const std::optional<engine::Timestamp> written = is_ahead ? ClockTimeOf(row) : row.at;
+      if (written && *written <= time_) {
+        Include(row);
+      } else if (written && *written <= now_) {
+        limit_ = engine::Tx{engine::Raw(row.tx) - 1};
+        has_later_row_ = true;
+        return false;
       }
-      next = engine::Next(rows.back().position);
-    }
+      return true;
+    });
   }
 
   engine::Journal& journal_;
@@ -143,7 +140,7 @@ class TimeSearch {
 
 absl::StatusOr<engine::Tx> LastTxAt(engine::Journal& journal, const AuditIndex* audit,
                                     engine::Timestamp time, engine::Deadline deadline) {
-  return TimeSearch(journal, time, deadline).Run(audit);
+  return engine::UnavailableIfHistoryChanged(TimeSearch(journal, time, deadline).Run(audit));
 }
 
 }  // namespace projections

@@ -8,12 +8,12 @@
 
 #include <absl/container/flat_hash_map.h>
 
+#include "engine/backend/reader.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/resources/projection.h"
 #include "projections/statuses/projection.h"
 #include "projections/statuses/renewal.h"
-#include "projections/stream_rows.h"
 
 namespace projections {
 namespace {
@@ -38,7 +38,7 @@ class StreamRewind {
   StreamRewind(engine::Journal& journal, engine::Deadline deadline)
       : journal_(journal), deadline_(deadline) {}
 
-  // Bisects the stream for its last row up to `tx`.
+  // Finds the stream's last row up to `tx`.
   absl::Status Locate(const engine::View& view, const std::vector<engine::StreamTail>& tails,
                       engine::Tx tx) {
     const auto tail = std::ranges::find(tails, Image::kStream, &engine::StreamTail::stream);
@@ -47,19 +47,11 @@ class StreamRewind {
       return absl::FailedPreconditionError("the later state lacks a stream");
     }
     later_ = *later;
-    std::uint64_t first = std::max<std::uint64_t>(engine::Raw(tail->floor.position), 1);
-    std::uint64_t end = engine::Raw(tail->position) + 1;
-    while (first < end) {
-      const std::uint64_t middle = first + ((end - first) / 2);
-      ASSIGN_OR_RETURN(engine::Record row,
-                       ReadRowAt(journal_, Image::kStream, engine::Position{middle}, deadline_));
-      if (row.tx <= tx) {
-        last_kept_ = std::move(row);
-        first = middle + 1;
-      } else {
-        end = middle;
-      }
-    }
+    ASSIGN_OR_RETURN(const std::optional<engine::Record> row,
+                     engine::UnavailableIfHistoryChanged(engine::FindLastRow(
+                         journal_, Image::kStream, {tail->floor.position, tail->position},
+                         deadline_, [tx](const engine::Record& one) { return one.tx <= tx; })));
+    last_kept_ = row.value_or(engine::Record());
     if (last_kept_.position < tail->floor.position || last_kept_.position > later_.position) {
       return absl::FailedPreconditionError("the point is not between the floor and the state");
     }
@@ -138,7 +130,8 @@ class StreamRewind {
       RETURN_IF_ERROR(projection.Apply(row));
       return true;
     };
-    RETURN_IF_ERROR(ReadRowsAt(journal_, Image::kStream, std::move(positions), deadline_, take));
+    RETURN_IF_ERROR(engine::UnavailableIfHistoryChanged(
+        engine::ReadRowsAt(journal_, Image::kStream, std::move(positions), deadline_, take)));
     return GUARD("rewind.replaced", put_back == replaced_.size()) ? absl::OkStatus()
                                                                   : OtherHistory();
   }

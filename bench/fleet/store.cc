@@ -7,6 +7,7 @@
 #include "bench/support/fleet.h"
 #include "bench/support/loop.h"
 #include "engine/audit/audit_chain.h"
+#include "engine/backend/reader.h"
 #include "engine/base/check.h"
 #include "engine/postgres/postgres.h"
 #include "engine/startup/checkpoint_store.h"
@@ -120,8 +121,7 @@ void FleetStore::GrowAuditTo(std::size_t entries) const {
   const auto tails = OrDie(journal.Tails(StepDeadline()));
   engine::Position head =
       std::ranges::find(tails, schemas::kAuditStream, &engine::StreamTail::stream)->position;
-  std::string last(OrDie(journal.ReadStream(schemas::kAuditStream, head, 1, StepDeadline()))
-                       .at(0)
+  std::string last(OrDie(engine::ReadRowAt(journal, schemas::kAuditStream, head, StepDeadline()))
                        .payload.view());
   AppendRecords(journal, entries - std::min(entries, Raw(head)), [&](std::size_t i) {
     const engine::AuditDraft draft{.actor = absl::StrFormat("user-%d@fleet.example", i % 1000),
