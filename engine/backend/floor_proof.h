@@ -17,9 +17,7 @@ namespace engine::inline libhalo {
 // One thread; never blocks.
 class FloorProof {
  public:
-  // Without a floor there is nothing to prove.
-  explicit FloorProof(const Floor& floor = {})
-      : floor_(floor), complete_(floor.position == Position::kBeforeFirst) {}
+  explicit FloorProof(const Floor& floor) : floor_(floor) {}
 
   bool Covers(Position position) const { return position <= floor_.position; }
 
@@ -30,14 +28,13 @@ class FloorProof {
   // the row right before it, or when the rows together are not those that the floor speaks of.
   absl::Status Take(const Record& row, const StreamCursor& before);
 
-  const Floor& floor() const { return floor_; }
   bool complete() const { return complete_; }
 
  private:
   Floor floor_;
   std::uint64_t rows_ = 0;
   std::uint64_t sum_ = 0;
-  bool complete_;
+  bool complete_ = false;
 };
 
 }  // namespace engine::inline libhalo

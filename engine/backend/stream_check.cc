@@ -12,17 +12,23 @@ absl::Status VerifyChecksum(const Record& row) {
              : Damage(row, "the checksum does not match the row");
 }
 
-absl::Status StreamCheck::Take(const Record& row, FloorProof& floor) {
-  const bool is_sparse = floor.Covers(row.position);
-  if (!is_sparse && !floor.complete()) {
-    return MissingFloorRow(row.stream, floor.floor());
+StreamCheck::StreamCheck(StreamId stream, const Floor& floor) : cursor_{stream}, floor_(floor) {
+  if (floor.position != Position::kBeforeFirst) {
+    proof_.emplace(floor);
+  }
+}
+
+absl::Status StreamCheck::Take(const Record& row, FloorProof* proof) {
+  const bool is_sparse = proof != nullptr && proof->Covers(row.position);
+  if (proof != nullptr && !is_sparse && !proof->complete()) {
+    return Damage(row, "the row at the floor is missing");
   }
   if (!is_sparse && !GUARD("follower.dense", row.position == Next(cursor_.position))) {
     return MissingRow(Next(cursor_.position), row);
   }
   RETURN_IF_ERROR(VerifyChecksum(row));
   if (is_sparse) {
-    RETURN_IF_ERROR(floor.Take(row, cursor_));
+    RETURN_IF_ERROR(proof->Take(row, cursor_));
   } else if (!GUARD("follower.digest", row.digest == ChainDigest(cursor_.digest, row))) {
     return Damage(row, "the digest does not continue the rows before");
   }
@@ -48,7 +54,8 @@ absl::Status StreamCheck::TakeInOrder(const Record& row) {
 }
 
 absl::Status StreamCheck::Finish() const {
-  return floor_.complete() ? absl::OkStatus() : MissingFloorRow(cursor_.stream, floor());
+  return !proof_ || proof_->complete() ? absl::OkStatus()
+                                       : MissingFloorRow(cursor_.stream, floor());
 }
 
 }  // namespace engine::inline libhalo

@@ -5,6 +5,8 @@
 
 #pragma once
 
+#include <optional>
+
 #include <absl/status/status.h>
 
 #include "engine/backend/floor_proof.h"
@@ -22,13 +24,13 @@ class StreamCheck {
   explicit StreamCheck(const StreamCursor& after, Tx tx = {}, Timestamp at = {})
       : cursor_(after), tx_(tx), at_(at) {}
   // Begins at the stream's start. The floor and the rows up to it must be of one cut of the store.
-  StreamCheck(StreamId stream, const Floor& floor) : cursor_{stream}, floor_(floor) {}
+  StreamCheck(StreamId stream, const Floor& floor);
 
   // Moves past `row` if it has the next position and its checksum, continues the digests, and does
   // not go back in `tx` or time. Up to the floor, the floor's proof stands in for missing rows.
-  absl::Status Take(const Record& row) { return Take(row, floor_); }
-  // The same with a proof that the caller keeps.
-  absl::Status Take(const Record& row, FloorProof& floor);
+  absl::Status Take(const Record& row) { return Take(row, proof_ ? &*proof_ : nullptr); }
+  // The same with a proof that the caller keeps. It is null if there is no floor.
+  absl::Status Take(const Record& row, FloorProof* proof);
   // The same for a row whose predecessor is unknown, so that its digest cannot be checked.
   absl::Status TakeAfterGap(const Record& row);
 
@@ -37,7 +39,7 @@ class StreamCheck {
 
   const StreamCursor& cursor() const { return cursor_; }
   Tx tx() const { return tx_; }
-  const Floor& floor() const { return floor_.floor(); }
+  const Floor& floor() const { return floor_; }
 
  private:
   absl::Status TakeInOrder(const Record& row);
@@ -45,7 +47,8 @@ class StreamCheck {
   StreamCursor cursor_;
   Tx tx_ = Tx::kBeforeFirst;
   Timestamp at_ = {};
-  FloorProof floor_;
+  Floor floor_;
+  std::optional<FloorProof> proof_;
 };
 
 }  // namespace engine::inline libhalo

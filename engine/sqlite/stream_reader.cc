@@ -1,5 +1,7 @@
 #include "engine/sqlite/stream_reader.h"
 
+#include <algorithm>
+
 #include "engine/backend/row_damage.h"
 #include "engine/backend/stream_check.h"
 #include "engine/base/guard.h"
@@ -30,6 +32,7 @@ absl::Status StreamReader::Read(std::vector<Record>& rows, std::size_t limit) {
     const bool skips_compacted = record.position > after && record.position <= tail.floor.position;
     row.stop = true;
     if (!GUARD("sqlite.gap", record.position == expected || skips_compacted)) {
+      expected = std::max(expected, tail.floor.position);
       return;
     }
     if (checks_sums && !GUARD("sqlite.row-checksum", record.checksum == RowChecksum(record))) {
