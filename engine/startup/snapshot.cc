@@ -72,7 +72,7 @@ absl::Status WriteView(const View& view, Disk& disk, int fd) {
 
 // How one stream of a snapshot compares with the store.
 struct Standing {
-  enum class Kind { kAgrees, kUnknownStream, kCompacted, kEndsBefore, kDiffers };
+  enum class Kind { kAgrees, kUnknownStream, kCompacted, kDamaged, kEndsBefore, kDiffers };
 
   bool IsLost() const { return kind == Kind::kEndsBefore || kind == Kind::kDiffers; }
 
@@ -91,6 +91,8 @@ absl::Status Disagreement(const Standing& standing) {
       return because("the store has no such stream");
     case Standing::Kind::kCompacted:
       return because("the store was compacted past it");
+    case Standing::Kind::kDamaged:
+      return because("the store's row is damaged");
     case Standing::Kind::kEndsBefore:
       return because("the store ends before it");
     case Standing::Kind::kDiffers:
@@ -120,6 +122,10 @@ absl::StatusOr<Standing> StandingOf(Journal& journal, const StreamCursor& saved,
     const absl::StatusOr<Record> row = ReadRowAt(journal, saved.stream, saved.position, deadline);
     if (absl::IsOutOfRange(row.status()) || IsHistoryChanged(row.status())) {
       return Standing{saved, IsHistoryChanged(row.status()) ? kDiffers : kCompacted};
+    }
+    // Damage must not hide that another stream has lost its history.
+    if (absl::IsDataLoss(row.status())) {
+      return Standing{saved, kDamaged};
     }
     RETURN_IF_ERROR(row.status());
     stored = row->digest;

@@ -35,10 +35,8 @@ bool FollowedStream::Fold(const Record& record, FloorProof* floor) {
   if (known && (record.position != cursor.position || record.digest == cursor.digest)) {
     return false;
   }
-  StreamCheck check(cursor, tx, at);
   absl::Status verdict = known ? Damage(record, "another row is known at this position")
-                         : floor == nullptr ? check.Take(record)
-                                            : check.Take(record, *floor);
+                               : StreamCheck(cursor, tx, at).Take(record, floor);
   if (verdict.ok()) {
     verdict = projection->Apply(record);
   }
