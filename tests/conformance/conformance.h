@@ -37,6 +37,8 @@ class Store {
   virtual engine::Engine* second() { return nullptr; }
   // Closes and opens the store again; false when nothing survives that.
   virtual bool Reopen() { return false; }
+  // Runs SQL on the store's tables, and may reopen it. False when it has none.
+  virtual bool Edit(const std::string& /*sql*/) { return false; }
 };
 
 struct StoreFactory {

@@ -49,7 +49,8 @@ struct Database {
 
 class PostgresStore final : public Store {
  public:
-  explicit PostgresStore(const Database& database) : url_(database.url) {
+  explicit PostgresStore(const Database& database)
+      : url_(database.url), admin_url_(database.admin_url) {
     Must(support::EmptyTables(database.admin_url));
     Reopen();
   }
@@ -67,9 +68,14 @@ class PostgresStore final : public Store {
     engine_ = Must(engine::postgres::Open(Streams(), OptionsFor(url_)));
     return true;
   }
+  bool Edit(const std::string& sql) override {
+    Must(support::Sql(admin_url_, "set search_path = public; " + sql).status());
+    return true;
+  }
 
  private:
   const std::string url_;
+  const std::string admin_url_;
   std::unique_ptr<engine::Engine> engine_;
   std::unique_ptr<engine::Engine> second_;
 };

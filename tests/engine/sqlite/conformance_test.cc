@@ -1,6 +1,7 @@
 #include "tests/conformance/conformance.h"
 
 #include "engine/sqlite/backend.h"
+#include "engine/sqlite/connection.h"
 #include "tests/conformance/compaction.h"
 #include "tests/engine/sqlite/data_directory.h"
 #include "tests/support/private_directory.h"
@@ -18,6 +19,13 @@ class FileStore final : public Store {
   engine::Engine* second() override { return engine_.get(); }
   bool Reopen() override {
     engine_.reset();
+    Open();
+    return true;
+  }
+  bool Edit(const std::string& sql) override {
+    engine_.reset();
+    const std::string path = directory_->path() + "/data/halo.db";
+    EXPECT_OK(engine::sqlite::Connection::Open(path, "").value()->Run(sql));
     Open();
     return true;
   }
