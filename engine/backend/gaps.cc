@@ -41,8 +41,8 @@ absl::StatusOr<Floor> ExplainGap(Journal& journal, StreamId stream, Position mis
   if (needed == floor.position) {
     return MissingFloorRow(stream, floor);
   }
-  return again.empty() ? DamageAt(stream, needed, "the rows end here, so this one is missing")
-                       : MissingRow(needed, again.front());
+  return rest.empty() ? DamageAt(stream, needed, "the rows end here, so this one is missing")
+                      : MissingRow(needed, rest.front());
 }
 
 absl::StatusOr<std::vector<Record>> ReadUpToDamage(Journal& journal, StreamId stream, Position from,
