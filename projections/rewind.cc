@@ -47,10 +47,10 @@ class StreamRewind {
       return absl::FailedPreconditionError("the later state lacks a stream");
     }
     later_ = *later;
-    ASSIGN_OR_RETURN(const std::optional<engine::Record> row,
-                     engine::UnavailableIfHistoryChanged(engine::FindLastRow(
-                         journal_, Image::kStream, {tail->floor.position, tail->position},
-                         deadline_, [tx](const engine::Record& one) { return one.tx <= tx; })));
+    ASSIGN_OR_RETURN(
+        const std::optional<engine::Record> row,
+        engine::FindLastRow(journal_, Image::kStream, {tail->floor.position, tail->position},
+                            deadline_, [tx](const engine::Record& one) { return one.tx <= tx; }));
     last_kept_ = row.value_or(engine::Record());
     if (last_kept_.position < tail->floor.position || last_kept_.position > later_.position) {
       return absl::FailedPreconditionError("the point is not between the floor and the state");
@@ -130,8 +130,8 @@ class StreamRewind {
       RETURN_IF_ERROR(projection.Apply(row));
       return true;
     };
-    RETURN_IF_ERROR(engine::UnavailableIfHistoryChanged(
-        engine::ReadRowsAt(journal_, Image::kStream, std::move(positions), deadline_, take)));
+    RETURN_IF_ERROR(
+        engine::ReadRowsAt(journal_, Image::kStream, std::move(positions), deadline_, take));
     return GUARD("rewind.replaced", put_back == replaced_.size()) ? absl::OkStatus()
                                                                   : OtherHistory();
   }

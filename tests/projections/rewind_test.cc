@@ -199,12 +199,13 @@ TEST_F(RewindTest, RefusesWhenAReplacedRowIsMissing) {
   AddClusters(20);
   const engine::Tx then = last();
   Write(Patch(FirstId(), R"({"a":2})"));
+  Write(Patch(FirstId(), R"({"a":3})"));
   const engine::ViewPtr present = Replayed(last());
-  // After a compaction the store answers with the next row that it has.
-  journal().hooks.on_rows = [](std::vector<engine::Record>& rows) {
-    if (rows.front().position == engine::Position{1}) {
-      rows.front().position = engine::Position{2};
-    }
+  // The compaction comes after the rewind has looked at the floor.
+  journal().hooks.before_scan = [this] {
+    return engine::Compactor(journal(), {})
+        .RaiseTo(schemas::kResourcesStream, engine::Position{21}, std::chrono::seconds(30))
+        .status();
   };
   ExpectRefusal(present, then);
 }
