@@ -151,8 +151,7 @@ void ReadRunner::CheckCursorInStore(const JobPtr& job) {
   if (checked.ok()) {
     return Answer(job);
   }
-  const bool is_gone = absl::IsOutOfRange(checked) || absl::IsFailedPrecondition(checked);
-  job->Refuse(is_gone ? RefuseHistory(request) : StoreFailure(request, checked));
+  job->Refuse(IsHistoryGone(checked) ? RefuseHistory(request) : StoreFailure(request, checked));
 }
 
 void ReadRunner::ReadAsOf(const JobPtr& job) {

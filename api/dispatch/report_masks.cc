@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "api/common/stored_json.h"
+#include "api/replica/cursor.h"
+#include "engine/backend/reader.h"
 #include "schemas/codec.h"
 
 namespace api {
@@ -59,8 +61,12 @@ std::optional<SecretValues> ReportMasks::ReadEarlier(const projections::Resource
                                                      const SpecSchema* schema,
                                                      const SecretValues& present) {
   const auto rows =
-      journal_.ReadKeyHistory(schemas::kResourcesStream, resource.position(), kStatesForMasking,
-                              engine::Deadline::After(kEarlierSpecsReadTime));
+      engine::ReadKeyRows(journal_, schemas::kResourcesStream, resource.position(),
+                          kStatesForMasking, engine::Deadline::After(kEarlierSpecsReadTime));
+  if (IsHistoryGone(rows.status())) {
+    status_ = absl::UnavailableError("the store has moved on from the view");
+    return std::nullopt;
+  }
   if (!rows.ok()) {
     // Damage stays, and is only this resource's.
     status_ = absl::IsDataLoss(rows.status()) ? absl::OkStatus() : rows.status();

@@ -11,7 +11,7 @@
 #include <absl/status/statusor.h>
 
 #include "api/replica/recent.h"
-#include "engine/backend/journal.h"
+#include "engine/backend/stream_walk.h"
 #include "engine/read/page_cache.h"
 
 namespace api {
@@ -50,9 +50,7 @@ class Backlogs {
   // then by position. It leaves none out, but may end in the middle of a transaction. It returns
   // about a megabyte at most, and nothing only if there is nothing new.
   //
-  // Fails with kOutOfRange when a stream was compacted past its cursor, with kFailedPrecondition
-  // when the cursors are of another history, with kDataLoss when rows are damaged, and as the
-  // journal's calls do.
+  // Fails as engine/backend/reader.h describes. REQUIRES: the cursors ascend by stream.
   absl::StatusOr<std::vector<engine::Record>> Read(const engine::Cursors& after,
                                                    std::uint64_t history,
                                                    engine::Deadline deadline);
@@ -60,21 +58,21 @@ class Backlogs {
   absl::StatusOr<std::vector<BacklogRow>> ReadRows(const engine::Cursors& after, bool with_states,
                                                    std::uint64_t history,
                                                    engine::Deadline deadline);
-  // Returns one record, and does not check it. Fails with kOutOfRange if compaction has removed it.
+  // Returns one record. Fails with kOutOfRange if compaction has removed it.
   absl::StatusOr<engine::Record> RecordAt(engine::StreamId stream, engine::Position position,
                                           std::uint64_t history, engine::Deadline deadline);
 
  private:
-  absl::StatusOr<std::vector<engine::Record>> ReadPart(engine::StreamCursor after,
-                                                       engine::Position end, std::uint64_t history,
-                                                       engine::Deadline deadline);
+  // `page` holds the walk's current rows, and must outlive it.
+  engine::StreamWalk WalkPages(engine::WalkOptions options, std::uint64_t history,
+                               std::size_t divisor, engine::JournalPagePtr& page);
 
   engine::Journal& journal_;
   engine::PageCache pages_;
 };
 
 // Returns where a stream ended before transaction `tx`. Fails with kOutOfRange if compaction has
-// passed that point, and as the journal's calls do.
+// passed that point, and otherwise as the reader does.
 absl::StatusOr<engine::StreamCursor> CursorBefore(engine::Journal& journal, engine::StreamId stream,
                                                   engine::Tx tx, engine::Deadline deadline);
 

@@ -25,7 +25,7 @@ class RecordMasker {
  public:
   RecordMasker(const schemas::SensitiveWords& sensitive, const KindCatalog* kinds);
 
-  // Returns the row as JSON. Fails with kDataLoss if it is damaged.
+  // Returns the row as JSON.
   absl::StatusOr<std::string> Shown(const engine::Record& row, const std::string& stream);
 
  private:

@@ -5,8 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include <absl/strings/str_format.h>
-
+#include "engine/backend/stream_walk.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/resources/image.h"
@@ -32,14 +31,6 @@ bool IsAdapterReport(const engine::Record& row) {
 
 engine::Position PositionLeftBy(const engine::Record& row) {
   return (row.flags & engine::kTombstone) == 0 ? row.position : engine::Position::kBeforeFirst;
-}
-
-absl::Status CheckStoredRow(const engine::Record& row) {
-  if (row.checksum == engine::RowChecksum(row)) {
-    return absl::OkStatus();
-  }
-  return absl::DataLossError(absl::StrFormat("stream %d position %d is damaged",
-                                             engine::Raw(row.stream), engine::Raw(row.position)));
 }
 
 absl::Status ViewHasOtherHistory() {
@@ -80,7 +71,7 @@ absl::StatusOr<bool> KeyHistory::Cover(const engine::View& view, engine::Tx firs
   }
   while (high_.position < newest.position) {
     absl::Status read = ReadNewer();
-    if (absl::IsOutOfRange(read) || absl::IsFailedPrecondition(read)) {
+    if (IsHistoryGone(read)) {
       StartAt(newest);  // The index is too old to go on from. That says nothing about the caller.
     } else if (!read.ok()) {
       return read;
@@ -115,7 +106,7 @@ absl::Status KeyHistory::ReadNewer() {
 
 absl::Status KeyHistory::Append(const engine::Record& row) {
   if (row.digest != engine::ChainDigest(high_.digest, row)) {
-    return absl::FailedPreconditionError("the history has diverged");
+    return engine::MarkedAsHistoryChanged("the history has diverged");
   }
   if (digests_.empty()) {
     oldest_row_ = row;
@@ -160,21 +151,16 @@ absl::StatusOr<bool> KeyHistory::ReadOlder() {
     return true;
   }
   std::vector<engine::Record> rows;
-  for (std::uint64_t next = last - std::min(last, kOlderRowsAtOnce) + 1; next <= last;) {
-    ASSIGN_OR_RETURN(
-        std::vector<engine::Record> page,
-        store_.journal().ReadStream(stream_, engine::Position{next},
-                                    static_cast<int>(last - next + 1), HistoryReadDeadline()));
-    if (page.empty()) {
-      return ViewHasOtherHistory();
-    }
-    next = engine::Raw(page.back().position) + 1;
-    for (engine::Record& row : page) {
-      RETURN_IF_ERROR(CheckStoredRow(row));
-      row.payload = {};
-      rows.push_back(std::move(row));
-    }
-  }
+  engine::StreamWalk walk(store_.journal(),
+                          {.stream = stream_,
+                           .after = {engine::Position{last - std::min(last, kOlderRowsAtOnce)}},
+                           .last = {engine::Position{last}},
+                           .passes_gap = engine::AnyGap});
+  const auto keep = [&rows](const engine::Record& row) {
+    rows.emplace_back(row).payload = {};
+    return true;
+  };
+  RETURN_IF_ERROR(engine::UnavailableIfHistoryChanged(walk.ForEach(HistoryReadDeadline(), keep)));
   for (auto row = rows.rbegin(); row != rows.rend(); ++row) {
     if (engine::Raw(row->position) == low()) {
       RETURN_IF_ERROR(Prepend(*row));
@@ -315,16 +301,13 @@ absl::StatusOr<KeyState> KeyHistory::LoadStored(const std::string& key, engine::
   if (const RecentPtr recent = InMemory(engine::Raw(position))) {
     return Remember(recent->record);
   }
-  ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,
-                   store_.journal().ReadStream(stream_, position, 1, HistoryReadDeadline()));
-  if (rows.empty() || rows.front().position != position) {
-    return EarlierStateCompacted();
-  }
-  RETURN_IF_ERROR(CheckStoredRow(rows.front()));
-  if (rows.front().key != key) {
+  ASSIGN_OR_RETURN(const engine::Record row,
+                   engine::UnavailableIfHistoryChanged(engine::ReadRowAt(
+                       store_.journal(), stream_, position, HistoryReadDeadline())));
+  if (row.key != key) {
     return ViewHasOtherHistory();
   }
-  return Remember(rows.front());
+  return Remember(row);
 }
 
 }  // namespace api

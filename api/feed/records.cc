@@ -18,6 +18,7 @@
 #include "api/feed/handlers.h"
 #include "api/http/problem.h"
 #include "api/spec_schema/passwords.h"
+#include "engine/backend/reader.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/statuses/keys.h"
@@ -98,9 +99,12 @@ absl::StatusOr<Page> ReadPage(engine::Journal& journal, const Query& query,
   if (!GUARD("records.floor", from >= floor || query.below_floor)) {
     return absl::OutOfRangeError("it was compacted");
   }
+  if (from > engine::Raw(page.tail.position)) {
+    return page;
+  }
   ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,
-                   journal.ReadStream(query.stream.id, engine::Position{from},
-                                      static_cast<int>(query.limit), deadline));
+                   engine::ReadRowsFrom(journal, query.stream.id, engine::Position{from},
+                                        static_cast<int>(query.limit), deadline));
   RecordMasker masker(query.sensitive, query.kinds);
   std::size_t bytes = 0;
   for (const engine::Record& row : rows) {
@@ -160,10 +164,6 @@ RecordMasker::RecordMasker(const schemas::SensitiveWords& sensitive, const KindC
 
 absl::StatusOr<std::string> RecordMasker::Shown(const engine::Record& row,
                                                 const std::string& stream) {
-  if (!GUARD("records.row", row.checksum == engine::RowChecksum(row))) {
-    return absl::DataLossError(
-        absl::StrFormat("stream %s position %d is damaged", stream, engine::Raw(row.position)));
-  }
   if (!reports_) {
     return schemas::RowJson(row, stream, sensitive_);
   }

@@ -2,9 +2,8 @@
 
 #include <algorithm>
 
-#include <absl/strings/str_format.h>
-
 #include "api/feed/watch_event.h"
+#include "engine/backend/reader.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/statuses/renewal.h"
@@ -24,13 +23,9 @@ template <class Table>
 absl::StatusOr<engine::Payload> RenewedPayload(const absl::StatusOr<engine::Record>& row,
                                                std::string_view id) {
   RETURN_IF_ERROR(row.status());
-  if (row->checksum != engine::RowChecksum(*row)) {
-    return absl::DataLossError(
-        absl::StrFormat("stream statuses position %d is damaged", engine::Raw(row->position)));
-  }
   const auto table = schemas::DecodeAs<Table>(row->payload);
   if (!table.ok() || schemas::Text((*table)->resource_id()) != id) {
-    return absl::FailedPreconditionError("the history has diverged");
+    return engine::MarkedAsHistoryChanged("the history has diverged");
   }
   return row->payload;
 }

@@ -1,7 +1,7 @@
 // GET /api/v1/transactions/{tx}: the records of one transaction, decoded, for operators.
 //
-// The journal has no index by transaction. Numbers never fall along a stream, so a bisection over
-// positions finds a transaction in about 20 single-row reads of a stream with a million records.
+// The journal has no index by transaction. Numbers never fall along a stream, so a search over
+// positions finds a transaction with a few dozen single-row reads, even among a million records.
 
 #include <algorithm>
 #include <charconv>
@@ -13,6 +13,7 @@
 #include "api/dispatch/masked_answers.h"
 #include "api/dispatch/store_response.h"
 #include "api/feed/handlers.h"
+#include "engine/backend/stream_walk.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 
@@ -49,61 +50,41 @@ class TransactionReader {
   }
 
  private:
-  // Returns the first row at or after `position`. There is one, because the tail is never removed.
-  absl::StatusOr<engine::Record> RowFrom(engine::StreamId stream, std::uint64_t position) {
-    ASSIGN_OR_RETURN(std::vector<engine::Record> rows,
-                     journal_.ReadStream(stream, engine::Position{position}, 1, deadline_));
-    if (rows.empty()) {
-      return absl::UnavailableError("the store changed during the request");
-    }
-    return std::move(rows.front());
-  }
-
-  // Returns where the transaction's rows begin, or nothing if the stream has none of them.
-  absl::StatusOr<std::optional<engine::Position>> FindStart(const engine::StreamTail& tail) {
-    // Rows before `low` are older. The first row from `high` on is not, and is of `found`.
-    std::uint64_t low = 1;
-    std::uint64_t high = engine::Raw(tail.position);
-    engine::Tx found = tail.tx;
-    while (low < high) {
-      const std::uint64_t middle = low + (high - low) / 2;
-      ASSIGN_OR_RETURN(const engine::Record row, RowFrom(tail.stream, middle));
-      if (row.tx < tx_) {
-        low = engine::Raw(row.position) + 1;
-      } else {
-        high = middle;
-        found = row.tx;
-      }
-    }
-    return found == tx_ ? std::optional(engine::Position{high}) : std::nullopt;
-  }
-
   absl::Status WriteStream(const engine::StreamSpec& spec, const engine::StreamTail& tail,
                            JsonWriter& json) {
     if (tail.floor.rows < engine::Raw(tail.floor.position)) {
       ASSIGN_OR_RETURN(const engine::Record floor,
-                       RowFrom(spec.id, engine::Raw(tail.floor.position)));
+                       engine::ReadRowFrom(journal_, spec.id, tail.floor.position, deadline_));
       if (floor.tx >= tx_) {
         compacted_.push_back(spec.name);
       }
     }
-    ASSIGN_OR_RETURN(const std::optional<engine::Position> start, FindStart(tail));
-    if (!start) {
+    ASSIGN_OR_RETURN(
+        const std::optional<engine::Record> before,
+        engine::FindLastRow(journal_, spec.id, {.last = tail.position}, deadline_,
+                            [this](const engine::Record& row) { return row.tx < tx_; }));
+    engine::StreamWalk walk(journal_,
+                            {.stream = spec.id,
+                             .after = {before ? before->position : engine::Position::kBeforeFirst},
+                             .last = {tail.position},
+                             .passes_gap = engine::AnyGap,
+                             .page_rows = kShownRowsOfStream,
+                             .first_page_rows = 2});
+    ASSIGN_OR_RETURN(const engine::Record* row, walk.Next(deadline_));
+    const auto is_its_own = [&] {
+      return row != nullptr && GUARD("transaction.own-rows", row->tx == tx_);
+    };
+    if (!is_its_own()) {
       return absl::OkStatus();
     }
-    ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,
-                     journal_.ReadStream(spec.id, *start, kShownRowsOfStream + 1, deadline_));
     json.BeginObject().Key("name").String(spec.name).Key("records").BeginArray();
     std::size_t bytes = 0;
-    auto row = rows.begin();
-    const auto is_its_own = [&] {
-      return row != rows.end() && GUARD("transaction.own-rows", row->tx == tx_);
-    };
-    for (; is_its_own() && row - rows.begin() < kShownRowsOfStream && bytes < kShownBytesOfStream;
-         ++row) {
+    for (int shown = 0; is_its_own() && shown < kShownRowsOfStream && bytes < kShownBytesOfStream;
+         ++shown) {
       ASSIGN_OR_RETURN(const std::string record, masker_.Shown(*row, spec.name));
       bytes += record.size();
       json.Raw(record);
+      ASSIGN_OR_RETURN(row, walk.Next(deadline_));
     }
     json.EndArray();
     if (is_its_own()) {

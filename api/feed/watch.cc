@@ -210,7 +210,7 @@ absl::Status CompleteCursor(engine::Journal& journal, Wanted& wanted, engine::De
 Response Resume(Feed& feed, const Audience& audience, const Call& call, Wanted wanted) {
   const absl::Status status =
       CompleteCursor(feed.store().journal(), wanted, call.request->deadline());
-  if (absl::IsOutOfRange(status) || absl::IsFailedPrecondition(status)) {
+  if (IsHistoryGone(status)) {
     feed.counters().gone.fetch_add(1);
     return ControlError(
         410, "the history after the cursor is gone: read the current state, then watch again");

@@ -336,7 +336,7 @@ void WatchStream::TakeBacklog(engine::Duration now, std::string& out) {
   const absl::Status& why = read->status();
   engine::Log(engine::Severity::kWarning, "a watch could not read the journal",
               {{"reason", why.ToString()}});
-  if (absl::IsOutOfRange(why) || absl::IsFailedPrecondition(why)) {
+  if (IsHistoryGone(why)) {
     feed_.counters().gone.fetch_add(1);
     Finish("gone", "the history after the last id is gone: read the state again", out);
   } else if (absl::IsDataLoss(why)) {

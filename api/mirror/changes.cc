@@ -6,6 +6,7 @@
 #include "api/import/hyperfleet_rows.h"
 #include "api/mirror/masked_rows.h"
 #include "engine/backend/stream_name.h"
+#include "engine/backend/stream_walk.h"
 #include "engine/base/check.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -147,7 +148,7 @@ class ChangeWriter {
     const auto cursor = std::ranges::find(from, to.stream, &engine::StreamCursor::stream);
     if (cursor != from.end()) {
       audit_at_ = to.stream == schemas::kAuditStream ? *cursor : audit_at_;
-      ASSIGN_OR_RETURN(const bool leads_there, Follow(*cursor, to));
+      ASSIGN_OR_RETURN(const bool leads_there, Follow({cursor->position, cursor->digest}, to));
       if (GUARD("mirror.refills", leads_there)) {
         return absl::OkStatus();
       }
@@ -156,34 +157,36 @@ class ChangeWriter {
     return to.stream == schemas::kAuditStream ? RefillAudit() : (this->*CaseOf(to.stream).refill)();
   }
 
-  // Writes what the records after `at` have changed. Returns whether their digests lead to `to`.
-  absl::StatusOr<bool> Follow(engine::StreamCursor at, const engine::StreamView& to) {
-    while (at.position < to.position) {
-      const auto page =
-          ReadPage(at, std::min(kMirrorPageRecords, Raw(to.position) - Raw(at.position)));
-      if (page.ok() ? page->empty() : absl::IsDataLoss(page.status())) {
+  // Writes what the records after `after` have changed. Returns whether they lead to `to`.
+  absl::StatusOr<bool> Follow(const engine::WalkBound& after, const engine::StreamView& to) {
+    std::vector<engine::Record> recent;
+    const auto pages = [&](engine::Position from, engine::Deadline /*deadline*/) {
+      recent = RecentPage(from, to);
+      return std::span<const engine::Record>(recent);
+    };
+    engine::StreamWalk walk(
+        store_.journal(),
+        {.stream = to.stream, .after = after, .last = {to.position, to.digest}, .pages = pages});
+    while (true) {
+      const auto record = walk.Next(engine::Deadline::After(kMirrorReadTime));
+      if (IsHistoryGone(record.status()) || absl::IsDataLoss(record.status())) {
         return false;
       }
-      RETURN_IF_ERROR(page.status());
-      for (const engine::Record& record : *page) {
-        if (record.checksum != engine::RowChecksum(record) ||
-            record.digest != engine::ChainDigest(at.digest, record)) {
-          return false;
-        }
-        at = {record.stream, record.position, record.digest};
-        RETURN_IF_ERROR(Change(record));
-        RETURN_IF_ERROR(mirror_.SendIfDue());
+      RETURN_IF_ERROR(record.status());
+      if (*record == nullptr) {
+        return true;
       }
+      RETURN_IF_ERROR(Change(**record));
+      RETURN_IF_ERROR(mirror_.SendIfDue());
     }
-    return at.position == to.position && at.digest == to.digest;
   }
 
   // The newest records of the main lane are in memory, which spares the store a query.
-  absl::StatusOr<std::vector<engine::Record>> ReadPage(const engine::StreamCursor& after,
-                                                       std::uint64_t limit) {
+  std::vector<engine::Record> RecentPage(engine::Position from, const engine::StreamView& to) {
     std::vector<engine::Record> page;
-    for (engine::Cursors at = {after};
-         after.stream != schemas::kAuditStream && page.size() < limit;) {
+    for (engine::Cursors at = {{to.stream, engine::Position{Raw(from) - 1}}};
+         to.stream != schemas::kAuditStream && at[0].position < to.position &&
+         page.size() < kMirrorPageRecords;) {
       const RecentPtr next = store_.recent().Next(at).record;
       if (next == nullptr) {
         break;
@@ -191,11 +194,7 @@ class ChangeWriter {
       page.push_back(next->record);
       at[0].position = next->record.position;
     }
-    if (!page.empty()) {
-      return page;
-    }
-    return store_.journal().ReadStream(after.stream, Next(after.position), static_cast<int>(limit),
-                                       engine::Deadline::After(kMirrorReadTime));
+    return page;
   }
 
   absl::Status Change(const engine::Record& record) {
@@ -375,20 +374,11 @@ class ChangeWriter {
   absl::Status RefillAudit() {
     mirror_.RemoveAll(MirrorTable::kAudit);
     audit_at_ = {schemas::kAuditStream};
-    engine::StreamCursor at = audit_at_;
-    const engine::StreamView& to = *cut_.audit->Find(schemas::kAuditStream);
     // After a cut, the digest before the oldest entry is gone. The next entry's link vouches for
     // it.
-    if (const std::uint64_t first = HealthyImage<projections::AuditTrail>(*cut_.audit).first();
-        first > 1) {
-      ASSIGN_OR_RETURN(const auto oldest, ReadPage({to.stream, engine::Position{first - 1}}, 1));
-      if (!oldest.empty() && Raw(oldest[0].position) == first &&
-          oldest[0].checksum == engine::RowChecksum(oldest[0])) {
-        at = {to.stream, oldest[0].position, oldest[0].digest};
-        RETURN_IF_ERROR(AddAuditEntry(oldest[0]));
-      }
-    }
-    ASSIGN_OR_RETURN(const bool leads_there, Follow(at, to));
+    const engine::Position cut{HealthyImage<projections::AuditTrail>(*cut_.audit).first() - 1};
+    ASSIGN_OR_RETURN(const bool leads_there,
+                     Follow({cut}, *cut_.audit->Find(schemas::kAuditStream)));
     return leads_there ? absl::OkStatus()
                        : absl::DataLossError("the stored audit is not the one that was verified");
   }

@@ -6,6 +6,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/replica/cursor_key.h"
+#include "engine/backend/reader.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/random.h"
@@ -75,23 +76,21 @@ absl::Status CheckHistory(engine::Journal& journal, const engine::Cursors& curso
   for (const engine::StreamCursor& known : cursor) {
     const auto tail = std::ranges::find(tails, known.stream, &engine::StreamTail::stream);
     if (tail == tails.end()) {
-      return absl::FailedPreconditionError("the cursor belongs to another store");
+      return engine::MarkedAsHistoryChanged("the cursor belongs to another store");
     }
     if (!GUARD("cursor.floor", known.position >= tail->floor.position)) {
       return absl::OutOfRangeError("the history after the cursor was compacted");
     }
-    if (known.position == engine::Position::kBeforeFirst) {
-      continue;
-    }
-    ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,
-                     journal.ReadStream(known.stream, known.position, 1, deadline));
-    const bool is_same = !rows.empty() && rows.front().position == known.position &&
-                         rows.front().digest == known.digest;
+    ASSIGN_OR_RETURN(const bool is_same, engine::HasCursor(journal, known, deadline));
     if (!GUARD("cursor.history", is_same)) {
-      return absl::FailedPreconditionError("the cursor refers to a history that is gone");
+      return engine::MarkedAsHistoryChanged("the cursor refers to a history that is gone");
     }
   }
   return absl::OkStatus();
+}
+
+bool IsHistoryGone(const absl::Status& status) {
+  return absl::IsOutOfRange(status) || engine::IsHistoryChanged(status);
 }
 
 absl::StatusOr<std::unique_ptr<CursorSeal>> CursorSeal::Open(engine::KeyValue& store,

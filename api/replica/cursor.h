@@ -46,10 +46,11 @@ enum class Knowledge {
 Knowledge Compare(const HistoryCursor& cursor, const engine::View& view, bool is_newest);
 
 // Whether the journal still has the history up to `cursor`. Blocks. Fails with kOutOfRange when a
-// stream was compacted past it, with kFailedPrecondition when it is of another history, and as
-// Journal::ReadStream and Tails do.
+// stream was compacted past it, and otherwise as engine/backend/reader.h describes.
 absl::Status CheckHistory(engine::Journal& journal, const engine::Cursors& cursor,
                           engine::Deadline deadline);
+// Whether a read has failed because its history was compacted or has changed. Clients get 410.
+bool IsHistoryGone(const absl::Status& status);
 
 // Thread-safe. Only Open blocks.
 class CursorSeal {

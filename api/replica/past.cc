@@ -95,7 +95,7 @@ absl::StatusOr<engine::ViewPtr> Past::Fold(engine::Tx tx, engine::ViewPtr later,
         return kept->view;
       }
       later = kept->view;
-    } else if (!absl::IsFailedPrecondition(checked) && !absl::IsOutOfRange(checked)) {
+    } else if (!IsHistoryGone(checked)) {
       return checked;
     }
   }

@@ -7,11 +7,11 @@
 #include <absl/strings/str_format.h>
 
 #include "api/replica/store.h"
+#include "engine/backend/reader.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/audit.h"
 #include "projections/point_in_time.h"
-#include "projections/stream_rows.h"
 #include "schemas/codec.h"
 #include "schemas/resource_generated.h"
 #include "schemas/streams.h"
@@ -24,8 +24,7 @@ constexpr std::size_t kPageBytes = std::size_t{4} << 20;
 
 absl::Status CheckChange(const engine::Record& row, std::string_view id,
                          engine::Position position) {
-  const bool is_right = row.position == position && row.key == id &&
-                        row.checksum == engine::RowChecksum(row) && row.previous < row.position;
+  const bool is_right = row.position == position && row.key == id && row.previous < row.position;
   if (!GUARD("history.row", is_right)) {
     return absl::DataLossError(absl::StrFormat("stream resources position %d is no record of %s",
                                                engine::Raw(position), id));
@@ -62,30 +61,26 @@ absl::StatusOr<Changes> ReadChanges(engine::Journal& journal, std::string_view i
       return changes;
     }
     const int wanted = limit - static_cast<int>(changes.records.size());
-    ASSIGN_OR_RETURN(
-        std::vector<engine::Record> rows,
-        journal.ReadKeyHistory(schemas::kResourcesStream, changes.next, wanted, deadline));
-    for (auto row = rows.begin(); row != rows.end() && bytes <= kPageBytes; ++row) {
+    auto rows =
+        engine::ReadKeyRows(journal, schemas::kResourcesStream, changes.next, wanted, deadline);
+    if (changes.records.empty() && IsHistoryGone(rows.status())) {
+      break;
+    }
+    if (absl::IsOutOfRange(rows.status())) {
+      ASSIGN_OR_RETURN(changes.floor, FloorOf(journal, deadline));
+      changes.next = engine::Position::kBeforeFirst;
+      break;
+    }
+    RETURN_IF_ERROR(rows.status());
+    for (auto row = rows->begin(); row != rows->end() && bytes <= kPageBytes; ++row) {
       RETURN_IF_ERROR(CheckChange(*row, id, changes.next));
       changes.next = OlderThan(*row);
       bytes += row->payload.size();
       changes.records.push_back(std::move(*row));
     }
-    if (!rows.empty()) {
-      continue;
-    }
-    // Only compaction removes rows, and only below the floor.
-    ASSIGN_OR_RETURN(changes.floor, FloorOf(journal, deadline));
-    if (!GUARD("history.missing", changes.next < changes.floor)) {
-      return changes.records.empty()
-                 ? absl::NotFoundError("there is no such record")
-                 : absl::DataLossError(absl::StrFormat("stream resources position %d is missing",
-                                                       engine::Raw(changes.next)));
-    }
-    changes.next = engine::Position::kBeforeFirst;
   }
   if (changes.records.empty()) {
-    return absl::NotFoundError("compaction took the record");
+    return absl::NotFoundError("there is no such record");
   }
   return changes;
 }
@@ -100,8 +95,8 @@ absl::StatusOr<std::map<engine::Position, engine::Payload>> ReadPayloads(
     bytes += row.payload.size();
     return bytes <= max_bytes;
   };
-  RETURN_IF_ERROR(projections::ReadRowsAt(journal, schemas::kResourcesStream, std::move(positions),
-                                          deadline, take));
+  RETURN_IF_ERROR(
+      engine::ReadRowsAt(journal, schemas::kResourcesStream, std::move(positions), deadline, take));
   if (bytes > max_bytes) {
     return absl::InvalidArgumentError("the earlier states are too large");
   }
@@ -114,7 +109,7 @@ absl::StatusOr<std::optional<engine::Record>> RowAtFloor(engine::Journal& journa
   if (floor == engine::Position::kBeforeFirst) {
     return std::nullopt;
   }
-  return projections::ReadRowAt(journal, schemas::kResourcesStream, floor, deadline);
+  return engine::ReadRowAt(journal, schemas::kResourcesStream, floor, deadline);
 }
 
 absl::StatusOr<std::optional<engine::Tx>> TransactionAt(Store& store, const PastPoint& point,

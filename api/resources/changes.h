@@ -37,7 +37,7 @@ struct Changes {
 // at `from`.
 //
 // Fails with kNotFound when there is no record of it at `from` (compaction took it, or it never
-// was), with kDataLoss when a record is not what its place says, and as Journal::ReadStream does.
+// was), with kDataLoss when a record is not what its place says, and as engine::ReadKeyRows does.
 absl::StatusOr<Changes> ReadChanges(engine::Journal& journal, std::string_view id,
                                     engine::Position from, int limit, engine::Deadline deadline);
 

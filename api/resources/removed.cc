@@ -1,7 +1,9 @@
 #include "api/resources/removed.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "engine/backend/stream_walk.h"
 #include "engine/base/checksum.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -10,14 +12,13 @@
 namespace api {
 namespace {
 
-constexpr int kPageRows = 1000;
 // How long a caller waits for its turn: it takes a worker from others.
 constexpr engine::Duration kPatience = std::chrono::seconds(2);
 
-engine::Position FloorIn(const std::vector<engine::StreamTail>& tails) {
+engine::Floor FloorIn(const std::vector<engine::StreamTail>& tails) {
   const auto tail =
       std::ranges::find(tails, schemas::kResourcesStream, &engine::StreamTail::stream);
-  return tail == tails.end() ? engine::Position::kBeforeFirst : tail->floor.position;
+  return tail == tails.end() ? engine::Floor() : tail->floor;
 }
 
 }  // namespace
@@ -78,66 +79,50 @@ void RemovedResources::Forget() {
   read_ = {};
 }
 
-// Whether the store has what was read last.
-absl::StatusOr<bool> RemovedResources::IsStillThere(engine::Journal& journal,
-                                                    engine::Deadline deadline) const {
-  ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,
-                   journal.ReadStream(schemas::kResourcesStream, read_.position, 1, deadline));
-  return !rows.empty() && rows.front().position == read_.position &&
-         rows.front().digest == read_.digest;
-}
-
 absl::Status RemovedResources::ReadUpTo(engine::Journal& journal, const engine::StreamCursor& head,
                                         engine::Deadline deadline) {
-  bool is_known = read_.position == head.position && read_.digest == head.digest;
-  // A caller with a newer view had its turn first. Or the store went back.
-  if (read_.position > head.position && !GUARD("removed.older-view", false)) {
-    ASSIGN_OR_RETURN(is_known, IsStillThere(journal, deadline));
-  }
-  if (is_known) {
+  if (read_.position == head.position && read_.digest == head.digest) {
     return absl::OkStatus();
   }
-  if (read_.position >= head.position) {
-    Forget();  // It is another history.
-  }
-  ASSIGN_OR_RETURN(const std::vector<engine::StreamTail> tails, journal.Tails(deadline));
-  if (const engine::Position floor = FloorIn(tails); floor != floor_) {
-    floor_ = floor;
-    absl::erase_if(tombstones_, [floor](const auto& known) { return known.second <= floor; });
-  }
-  while (read_.position < head.position) {
-    ASSIGN_OR_RETURN(
-        const std::vector<engine::Record> rows,
-        journal.ReadStream(schemas::kResourcesStream,
-                           engine::Next(std::max(read_.position, floor_)), kPageRows, deadline));
-    if (rows.empty() || rows.front().position > head.position) {
-      return absl::UnavailableError(
-          "the store ends before the view that it gave, or was compacted past it");
+  // A caller with a newer view had its turn first. Or the store went back.
+  if (GUARD_AGAINST("removed.older-view", read_.position > head.position)) {
+    const absl::StatusOr<bool> is_stored = engine::HasCursor(journal, read_, deadline);
+    if (is_stored.ok() ? *is_stored : !absl::IsOutOfRange(is_stored.status())) {
+      return is_stored.status();
     }
-    const bool is_next = read_.position != engine::Position::kBeforeFirst &&
-                         rows.front().position == engine::Next(read_.position);
-    const bool follows =
-        !is_next || rows.front().digest == engine::ChainDigest(read_.digest, rows.front());
-    if (!GUARD("removed.chain", follows)) {
-      Forget();
-      continue;
-    }
-    Take(rows, head.position);
   }
-  return absl::OkStatus();
+  absl::Status status = ReadOn(journal, head, deadline);
+  if (GUARD_AGAINST("removed.chain", engine::IsHistoryChanged(status))) {
+    Forget();
+    status = ReadOn(journal, head, deadline);
+  }
+  return engine::UnavailableIfHistoryChanged(status);
 }
 
-void RemovedResources::Take(const std::vector<engine::Record>& rows, engine::Position last) {
-  for (const engine::Record& row : rows) {
-    if (row.position > last) {
-      return;
-    }
+absl::Status RemovedResources::ReadOn(engine::Journal& journal, const engine::StreamCursor& head,
+                                      engine::Deadline deadline) {
+  ASSIGN_OR_RETURN(const std::vector<engine::StreamTail> tails, journal.Tails(deadline));
+  const engine::Floor floor = FloorIn(tails);
+  if (std::exchange(floor_, floor.position) != floor.position) {
+    absl::erase_if(tombstones_, [this](const auto& known) { return known.second <= floor_; });
+  }
+  if (read_.position < floor.position) {
+    read_ = {schemas::kResourcesStream, floor.position, floor.digest};
+  }
+  engine::StreamWalk walk(journal, {.stream = schemas::kResourcesStream,
+                                    .after = {read_.position, read_.digest},
+                                    .last = {head.position, head.digest},
+                                    .passes_gap = engine::AnyGap});
+  RETURN_IF_ERROR(walk.ForEach(deadline, [this](const engine::Record& row) {
     if ((row.flags & engine::kTombstone) != 0) {
       tombstones_[engine::Checksum64(row.key)] = row.position;
     }
-    read_.position = row.position;
-    read_.digest = row.digest;
-  }
+    read_ = {row.stream, row.position, row.digest};
+    return true;
+  }));
+  return read_.position == head.position
+             ? absl::OkStatus()
+             : absl::UnavailableError("the store was compacted past the view that it gave");
 }
 
 }  // namespace api

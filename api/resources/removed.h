@@ -28,8 +28,9 @@ class RemovedResources {
   // shows it; empty when there is none (any more).
   //
   // One caller at a time reads, the others wait for it. Fails with kResourceExhausted when it was
-  // still not done after a while: what was read so far is kept, so asking again helps. Else as
-  // Journal::ReadStream and Tails do.
+  // still not done after a while: what was read so far is kept, so asking again helps. Fails
+  // with kDataLoss at a damaged row, with kUnavailable if the store does not have `head`, and as
+  // the journal's calls do.
   absl::StatusOr<std::optional<engine::Position>> Find(engine::Journal& journal,
                                                        std::string_view id,
                                                        const engine::StreamCursor& head,
@@ -44,10 +45,10 @@ class RemovedResources {
  private:
   absl::Status ReadUpTo(engine::Journal& journal, const engine::StreamCursor& head,
                         engine::Deadline deadline);
-  absl::StatusOr<bool> IsStillThere(engine::Journal& journal, engine::Deadline deadline) const;
+  absl::Status ReadOn(engine::Journal& journal, const engine::StreamCursor& head,
+                      engine::Deadline deadline);
   absl::Status BeginTurn(engine::Deadline deadline);
   void EndTurn();
-  void Take(const std::vector<engine::Record>& rows, engine::Position last);
   void Forget();
 
   engine::Mutex mutex_;

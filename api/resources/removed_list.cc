@@ -10,10 +10,10 @@
 #include "api/resources/changes.h"
 #include "api/resources/problems.h"
 #include "api/resources/routes.h"
+#include "engine/backend/reader.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/resources/document.h"
-#include "projections/stream_rows.h"
 #include "schemas/streams.h"
 
 namespace api {
@@ -93,10 +93,9 @@ class RemovedList {
     return ReadRows(std::move(states), take);
   }
 
-  absl::Status ReadRows(std::vector<engine::Position> positions,
-                        const projections::RowTaker& take) {
-    return projections::ReadRowsAt(journal(), schemas::kResourcesStream, std::move(positions),
-                                   deadline(), take);
+  absl::Status ReadRows(std::vector<engine::Position> positions, engine::RowTaker take) {
+    return engine::ReadRowsAt(journal(), schemas::kResourcesStream, std::move(positions),
+                              deadline(), take);
   }
 
   absl::Status Add(const engine::Record& tombstone, const schemas::Resource& state) {

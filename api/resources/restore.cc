@@ -13,12 +13,12 @@
 #include "api/resources/problems.h"
 #include "api/resources/resource_mutation.h"
 #include "api/resources/rollback_plan.h"
+#include "engine/backend/stream_walk.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/resources/delayed_deletion.h"
 #include "projections/resources/document.h"
 #include "projections/statuses/image.h"
-#include "projections/stream_rows.h"
 #include "schemas/streams.h"
 
 namespace api {
@@ -154,8 +154,8 @@ class DeletionReader {
       rows.push_back(row);
       return true;
     };
-    RETURN_IF_ERROR(projections::ReadRowsAfter(journal(), schemas::kResourcesStream,
-                                               deletion.position, head_.position, deadline_, take));
+    RETURN_IF_ERROR(engine::ReadRowsAfter(journal(), schemas::kResourcesStream, deletion.position,
+                                          head_.position, deadline_, take));
     return rows;
   }
 

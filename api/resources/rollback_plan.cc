@@ -5,9 +5,9 @@
 #include "api/resources/change_text.h"
 #include "api/resources/changes.h"
 #include "api/resources/spec_check.h"
+#include "engine/backend/stream_walk.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
-#include "projections/stream_rows.h"
 #include "schemas/streams.h"
 
 namespace api {
@@ -39,12 +39,11 @@ void RollbackPlan::CheckSpecs(const SpecSchemas& schemas,
 
 absl::Status RollbackPlan::CatchUp(engine::Deadline deadline) {
   const engine::Position last = ResourcesHead(*store_.main().Last()).position;
-  return projections::ReadRowsAfter(store_.journal(), schemas::kResourcesStream, reached_.position,
-                                    last, deadline,
-                                    [this](const engine::Record& row) -> absl::StatusOr<bool> {
-                                      RETURN_IF_ERROR(Take(row));
-                                      return true;
-                                    });
+  return engine::ReadRowsAfter(store_.journal(), schemas::kResourcesStream, reached_.position, last,
+                               deadline, [this](const engine::Record& row) -> absl::StatusOr<bool> {
+                                 RETURN_IF_ERROR(Take(row));
+                                 return true;
+                               });
 }
 
 absl::Status RollbackPlan::Follow(const engine::View& view) {

@@ -8,11 +8,11 @@
 #include "api/resources/change_text.h"
 #include "api/resources/changes.h"
 #include "api/resources/undo.h"
+#include "engine/backend/stream_walk.h"
 #include "engine/base/checksum.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/resources/run_labels.h"
-#include "projections/stream_rows.h"
 #include "schemas/streams.h"
 
 namespace api {
@@ -90,9 +90,8 @@ absl::StatusOr<engine::Position> PositionBefore(engine::Journal& journal, engine
                                                  engine::FormatTimestamp(floor->at)));
   }
   const auto is_earlier = [first](const engine::Record& row) { return row.tx < first; };
-  const auto same_deadline = [deadline] { return deadline; };
-  ASSIGN_OR_RETURN(const auto last, projections::FindLastRow(journal, schemas::kResourcesStream,
-                                                             head, same_deadline, is_earlier));
+  ASSIGN_OR_RETURN(const auto last, engine::FindLastRow(journal, schemas::kResourcesStream,
+                                                        {.last = head}, deadline, is_earlier));
   return last ? last->position : engine::Position::kBeforeFirst;
 }
 
@@ -154,12 +153,11 @@ absl::Status ReadSpanHistory(engine::Journal& journal, const UndoSpan& span, eng
                              SpanHistory& history) {
   history.all.clear();
   history.states.clear();
-  RETURN_IF_ERROR(
-      projections::ReadRowsAfter(journal, schemas::kResourcesStream, start, head, deadline,
-                                 [&](const engine::Record& row) -> absl::StatusOr<bool> {
-                                   RETURN_IF_ERROR(NoteUndoRow(row, span, history));
-                                   return true;
-                                 }));
+  RETURN_IF_ERROR(engine::ReadRowsAfter(journal, schemas::kResourcesStream, start, head, deadline,
+                                        [&](const engine::Record& row) -> absl::StatusOr<bool> {
+                                          RETURN_IF_ERROR(NoteUndoRow(row, span, history));
+                                          return true;
+                                        }));
   std::vector<engine::Position> positions;
   for (const auto& [id, touched] : history.all) {
     if (touched.before != engine::Position::kBeforeFirst) {

@@ -6,11 +6,11 @@
 #include "api/identity/user_id.h"
 #include "api/policy/assign.h"
 #include "api/policy/group_order.h"
+#include "engine/backend/reader.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
 #include "engine/base/utf8.h"
 #include "projections/devices/host_renewals.h"
-#include "projections/stream_rows.h"
 
 namespace api {
 namespace {
@@ -28,7 +28,7 @@ std::vector<const schemas::Device*> OldestFirst(std::vector<const schemas::Devic
 absl::Status WriteReportHistory(engine::Journal& journal, const projections::HostEntry& host,
                                 engine::Deadline deadline, JsonWriter& json) {
   const auto read = [&](engine::Position position) {
-    return projections::ReadRowAt(journal, projections::Reports::kStream, position, deadline);
+    return engine::ReadRowAt(journal, projections::Reports::kStream, position, deadline);
   };
   return ReadHostHistory(host, read,
                          [&json](const auto& report) { WriteHostReport(report, json); });

@@ -9,6 +9,7 @@
 #include "api/control/recovery/audit_facts.h"
 #include "api/replica/catch_up.h"
 #include "api/replica/store_identity.h"
+#include "engine/backend/reader.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
@@ -190,8 +191,9 @@ bool Recoverer::ReplayRepairedStreams() {
     if (!absl::IsDataLoss(stream.health) || pending_.empty()) {
       continue;
     }
-    const auto rows =
-        store_.journal().ReadStream(stream.stream, Next(stream.position), 1, StepDeadline());
+    // The row is unchecked, because any change of the damaged row is worth another replay.
+    const auto rows = engine::ReadUncheckedRows(store_.journal(), stream.stream,
+                                                Next(stream.position), 1, StepDeadline());
     if (!rows.ok()) {
       continue;
     }
@@ -349,7 +351,7 @@ absl::Status Recoverer::RecordLosses(const std::vector<Comparison>& comparisons)
     const engine::StreamView& end = *audit->Find(schemas::kAuditStream);
     const absl::Status known =
         CheckHistory(store_.journal(), {{end.stream, end.position, end.digest}}, StepDeadline());
-    if (absl::IsFailedPrecondition(known)) {
+    if (engine::IsHistoryChanged(known)) {
       lost_audit = lost_audit && lost_audit->at > audit->at ? lost_audit : audit;
     } else if (!absl::IsOutOfRange(known) && !absl::IsDataLoss(known)) {
       RETURN_IF_ERROR(known);

@@ -131,11 +131,11 @@ TEST_F(BacklogTest, BelowTheFloorItIsGone) {
 TEST_F(BacklogTest, AnotherHistoryIsGone) {
   writer_.Write(0, 2);
   const engine::Cursors other = {{schemas::kResourcesStream, Position{1}, engine::Digest{1}}};
-  EXPECT_THAT(Read(other), StatusIs(absl::StatusCode::kFailedPrecondition));
+  EXPECT_TRUE(engine::IsHistoryChanged(Read(other).status()));
   const engine::Cursors at_end = {{schemas::kResourcesStream, Position{2}, engine::Digest{1}}};
-  EXPECT_THAT(Read(at_end), StatusIs(absl::StatusCode::kFailedPrecondition));
+  EXPECT_TRUE(engine::IsHistoryChanged(Read(at_end).status()));
   const engine::Cursors ahead = {{schemas::kResourcesStream, Position{9}, engine::Digest{1}}};
-  EXPECT_THAT(Read(ahead), StatusIs(absl::StatusCode::kFailedPrecondition));
+  EXPECT_TRUE(engine::IsHistoryChanged(Read(ahead).status()));
 }
 
 TEST_F(BacklogTest, ADamagedRowIsNotShown) {
@@ -146,6 +146,8 @@ TEST_F(BacklogTest, ADamagedRowIsNotShown) {
     }
   };
   EXPECT_THAT(Read(Start()), StatusIs(absl::StatusCode::kDataLoss));
+  EXPECT_THAT(backlogs_.RecordAt(schemas::kResourcesStream, Position{1}, history_, support::Soon()),
+              StatusIs(absl::StatusCode::kDataLoss));
 }
 
 }  // namespace
