@@ -3,10 +3,13 @@
 #include <algorithm>
 
 #include "api/control/recovery/tables.h"
+#include "engine/backend/row_damage.h"
+#include "engine/backend/stream_walk.h"
 #include "engine/base/guard.h"
+#include "engine/base/logging.h"
+#include "engine/base/status_message.h"
 #include "projections/audit.h"
 #include "projections/kill_list.h"
-#include "projections/stream_rows.h"
 #include "schemas/killswitch_generated.h"
 
 namespace api::recovery {
@@ -15,15 +18,9 @@ namespace {
 using engine::Position;
 using engine::Record;
 using engine::StreamId;
-using projections::FindLastRow;
 
-// Returns the row at `position`, or else the next one.
-absl::StatusOr<std::optional<Record>> RowFrom(engine::Journal& journal, StreamId stream,
-                                              std::uint64_t position) {
-  ASSIGN_OR_RETURN(std::vector<Record> rows,
-                   journal.ReadStream(stream, Position{position}, 1, StepDeadline()));
-  return rows.empty() ? std::nullopt : std::optional(std::move(rows.front()));
-}
+// A search makes a few dozen queries.
+constexpr std::chrono::seconds kCommonRowSearchTime(20);
 
 bool HasRemovals(StreamId stream) {
   return stream == schemas::kDevicesStream || stream == schemas::kDirectoryStream ||
@@ -146,8 +143,8 @@ class HistoryComparer {
     LastProvenRow(schemas::kAuditStream, TailOf(schemas::kAuditStream).position).IgnoreError();
     for (auto& [stream, differences] : result_.streams) {
       if (!differences.keys.empty()) {
-        ASSIGN_OR_RETURN(const engine::StreamCursor common, FindCommonRow(stream, differences));
-        RETURN_IF_ERROR(ReadRows(common, differences));
+        RETURN_IF_ERROR(FindCommonRow(stream, differences));
+        RETURN_IF_ERROR(ReadLaterRows(stream, differences));
         RETURN_IF_ERROR(ReadCommonRecords(stream, differences));
       }
     }
@@ -157,6 +154,40 @@ class HistoryComparer {
  private:
   const engine::StreamTail& TailOf(StreamId stream) const {
     return *std::ranges::find(tails_, stream, &engine::StreamTail::stream);
+  }
+
+  // Returns the position of the damaged row, if that is why a read has failed. Such a row proves
+  // nothing, just like one that compaction has removed.
+  std::optional<Position> NoteDamage(const absl::Status& read) const {
+    const std::optional<Position> position = engine::DamagedPositionOf(read);
+    if (position) {
+      engine::Log(
+          engine::Severity::kWarning, "the recovery goes on without a damaged row",
+          {{"error", engine::MessageOf(engine::WithStreamName(journal_.catalogue(), read))}});
+    }
+    return position;
+  }
+
+  // Returns nothing if the row is damaged or gone.
+  absl::StatusOr<std::optional<Record>> SoundRowFrom(StreamId stream, Position position) const {
+    absl::StatusOr<Record> row = engine::ReadRowFrom(journal_, stream, position, StepDeadline());
+    if (NoteDamage(row.status()) || engine::IsHistoryChanged(row.status())) {
+      return std::nullopt;
+    }
+    return row;
+  }
+
+  absl::StatusOr<std::optional<Record>> LastSoundRow(
+      StreamId stream, Position end, absl::FunctionRef<bool(const Record&)> accepts) const {
+    while (true) {
+      auto last = engine::FindLastRow(journal_, stream, {.last = end},
+                                      engine::Deadline::After(kCommonRowSearchTime), accepts);
+      const std::optional<Position> damaged = NoteDamage(last.status());
+      if (!damaged) {
+        return last;
+      }
+      end = Position{Raw(std::min(*damaged, end)) - 1};
+    }
   }
 
   void NoteCommon(const HistoryPoint& point) {
@@ -171,21 +202,21 @@ class HistoryComparer {
         continue;
       }
       const engine::StreamTail& tail = TailOf(stream.stream);
-      std::optional<engine::Digest> stored;
-      if (stream.position == tail.position) {
-        stored = tail.digest;
-      } else if (stream.position < tail.position) {
-        ASSIGN_OR_RETURN(const auto row, RowFrom(journal_, stream.stream, Raw(stream.position)));
-        stored = row && row->position == stream.position ? std::optional(row->digest) : stored;
+      absl::StatusOr<bool> is_stored =
+          stream.position == tail.position && stream.digest == tail.digest;
+      if (stream.position < tail.position) {
+        is_stored = engine::HasCursor(journal_, {stream.stream, stream.position, stream.digest},
+                                      StepDeadline());
       }
-      // No writer removes a row but compaction, which may have gone on since the tails were read.
-      const bool is_compacted = !stored && stream.position < tail.position;
-      if (stored == stream.digest || (is_compacted && stream.tx <= fork_.proven)) {
+      const bool is_unknown =
+          absl::IsOutOfRange(is_stored.status()) || NoteDamage(is_stored.status());
+      RETURN_IF_ERROR(is_unknown ? absl::OkStatus() : is_stored.status());
+      if (is_unknown ? stream.tx <= fork_.proven : *is_stored) {
         NoteCommon({stream.tx, stream.at});
         continue;
       }
       differing_.push_back(stream.stream);
-      if (!is_compacted || stream.tx > fork_.latest) {
+      if (!is_unknown || stream.tx > fork_.latest) {
         result_.lost_streams.push_back(stream.stream);
         result_.head = {std::max(result_.head.tx, stream.tx), std::max(result_.head.at, stream.at)};
       }
@@ -254,7 +285,7 @@ class HistoryComparer {
     }
     KeyCollector resources{*input_.kept, *input_.now, schemas::kResourcesStream};
     resources.Collect();
-    ASSIGN_OR_RETURN(const auto entry, RowFrom(journal_, schemas::kAuditStream, 1));
+    ASSIGN_OR_RETURN(const auto entry, SoundRowFrom(schemas::kAuditStream, Position{1}));
     const auto has_entry = [&entry](const engine::ViewPtr& audit) {
       const auto& index = KeptImage<projections::AuditTrail>(*audit).index();
       return entry && index.HasHash(Raw(entry->position), engine::AuditHash(entry->payload.view()));
@@ -266,10 +297,10 @@ class HistoryComparer {
 
   // Older releases can write an equal row in both histories, but not after the clock has moved on.
   absl::StatusOr<std::optional<Record>> LastProvenRow(StreamId stream, Position end) {
-    ASSIGN_OR_RETURN(
-        auto last, FindLastRow(journal_, stream, end, StepDeadline, [this](const Record& row) {
-          return GUARD("recovery.fork", row.tx <= fork_.proven) || row.at < newest_equal_end_;
-        }));
+    ASSIGN_OR_RETURN(auto last, LastSoundRow(stream, end, [this](const Record& row) {
+                       return GUARD("recovery.fork", row.tx <= fork_.proven) ||
+                              row.at < newest_equal_end_;
+                     }));
     NoteCommon(last ? HistoryPoint{last->tx, last->at} : HistoryPoint());
     return last;
   }
@@ -289,16 +320,13 @@ class HistoryComparer {
       return row.tx <= fork_.latest && next.digest == engine::ChainDigest(row.digest, next);
     };
     end = std::min(end, Position{Raw(kept.back()->record.position) - 1});
-    ASSIGN_OR_RETURN(const auto last,
-                     FindLastRow(journal_, stream, end, StepDeadline, [&](const Record& row) {
+    ASSIGN_OR_RETURN(const auto last, LastSoundRow(stream, end, [&](const Record& row) {
                        return is_earlier(row) || is_continued(row);
                      }));
     return last && is_earlier(*last) ? std::nullopt : last;
   }
 
-  // Sets the positions of `differences`, and returns the cursor of the common one.
-  absl::StatusOr<engine::StreamCursor> FindCommonRow(StreamId stream,
-                                                     StreamDifferences& differences) {
+  absl::Status FindCommonRow(StreamId stream, StreamDifferences& differences) {
     const Position end =
         std::min(input_.now->Find(stream)->position, input_.kept->Find(stream)->position);
     ASSIGN_OR_RETURN(std::optional<Record> common, LastContinuedRow(stream, end));
@@ -306,36 +334,39 @@ class HistoryComparer {
     if (!common) {
       ASSIGN_OR_RETURN(common, LastProvenRow(stream, end));
     }
-    if (!common) {
-      return engine::StreamCursor{stream, Position::kBeforeFirst, engine::Digest::kEmpty};
+    if (common) {
+      NoteCommon({common->tx, common->at});
+      differences.common = common->position;
     }
-    NoteCommon({common->tx, common->at});
-    differences.common = common->position;
-    return engine::StreamCursor{stream, common->position, common->digest};
+    return absl::OkStatus();
   }
 
-  // Reads a stream from after `last` to where the current view has it.
-  absl::Status ReadRows(engine::StreamCursor last, StreamDifferences& differences) {
-    constexpr int kPageRows = 1000;
-    const StreamId stream = last.stream;
+  // Reads a stream from after the common row to where the current view has it.
+  absl::Status ReadLaterRows(StreamId stream, StreamDifferences& differences) {
     const engine::StreamView& end = *input_.now->Find(stream);
-    while (last.position < end.position) {
-      ASSIGN_OR_RETURN(std::vector<Record> rows,
-                       journal_.ReadStream(stream, Next(last.position), kPageRows, StepDeadline()));
-      std::erase_if(rows, [&end](const Record& row) { return row.position > end.position; });
-      if (rows.empty()) {
-        break;
+    const auto walk_after = [&](Position position) {
+      return engine::StreamWalk(journal_, {.stream = stream,
+                                           .after = {position},
+                                           .last = {end.position, end.digest},
+                                           .passes_gap = engine::AnyGap});
+    };
+    engine::StreamWalk walk = walk_after(differences.common);
+    while (true) {
+      const absl::StatusOr<const Record*> row = walk.Next(StepDeadline());
+      if (const std::optional<Position> damaged = NoteDamage(row.status())) {
+        walk = walk_after(std::min(*damaged, end.position));
+        continue;
       }
-      last = {stream, rows.back().position, rows.back().digest};
-      for (Record& row : rows) {
-        if (const auto key = differences.keys.find(KeyOfRow(row)); key != differences.keys.end()) {
-          key->second.rows.push_back(std::move(row));
-        }
+      RETURN_IF_ERROR(row.status());
+      if (*row == nullptr) {
+        return walk.cursor().position == end.position
+                   ? absl::OkStatus()
+                   : absl::AbortedError("the store was compacted while it was compared");
+      }
+      if (const auto key = differences.keys.find(KeyOfRow(**row)); key != differences.keys.end()) {
+        key->second.rows.push_back(**row);
       }
     }
-    return last.position == end.position && last.digest == end.digest
-               ? absl::OkStatus()
-               : absl::AbortedError("the store's history changed while it was compared");
   }
 
   absl::Status ReadCommonRecords(StreamId stream, StreamDifferences& differences) {
@@ -350,7 +381,7 @@ class HistoryComparer {
       if ((stream == schemas::kDirectoryStream || stream == schemas::kResourcesStream ||
            GUARD_AGAINST("recovery.kind-at-fork", stream == schemas::kKindsStream)) &&
           previous != Position::kBeforeFirst && previous <= differences.common) {
-        ASSIGN_OR_RETURN(const auto row, RowFrom(journal_, stream, Raw(previous)));
+        ASSIGN_OR_RETURN(const auto row, SoundRowFrom(stream, previous));
         if (row && row->position == previous) {
           difference.common = {previous, row->payload};
         }

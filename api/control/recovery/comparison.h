@@ -77,6 +77,7 @@ std::vector<engine::StreamId> DenialStreams();
 // Finds the differences in `streams`. `now` is a view of the store's history in which nothing is
 // being rebuilt. `audits` are the kept states of the audit lane.
 // Blocks. Fails as the journal does, and with kAborted if the history has changed again.
+// It logs a damaged row and goes on without it, so that no denial waits for a repair.
 struct ComparisonInput {
   engine::ViewPtr kept;
   engine::ViewPtr now;
