@@ -4,6 +4,8 @@
 
 #include "api/control/audit/expected_head.h"
 #include "api/dispatch/commit.h"
+#include "engine/backend/reader.h"
+#include "engine/backend/stream_check.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
@@ -34,8 +36,10 @@ bool IsChainedTo(const engine::Record& row, const std::string& hash) {
 absl::StatusOr<std::uint64_t> RecheckPage(engine::Journal& journal, std::uint64_t first,
                                           std::uint64_t last) {
   const auto deadline = engine::Deadline::After(kRecheckTimeout);
+  // The rows come unchecked, because the first bad entry is named by the audit's own chain.
   const auto read = [&](std::uint64_t from, int count) {
-    return journal.ReadStream(schemas::kAuditStream, engine::Position{from}, count, deadline);
+    return engine::ReadUncheckedRows(journal, schemas::kAuditStream, engine::Position{from}, count,
+                                     deadline);
   };
   const auto rows = read(first, kRecheckedAtOnce);
   std::uint64_t seq = first;
@@ -52,7 +56,7 @@ absl::StatusOr<std::uint64_t> RecheckPage(engine::Journal& journal, std::uint64_
     if (engine::Raw(row.position) != seq) {
       return DamageAt(seq, "the entry is missing");
     }
-    if (row.checksum != engine::RowChecksum(row)) {
+    if (!engine::VerifyChecksum(row).ok()) {
       return DamageAt(seq, "the entry has changed since it was verified");
     }
     if (i > 0 && !IsChainedTo(row, engine::AuditHash((*rows)[i - 1].payload.view()))) {
@@ -159,16 +163,11 @@ void AuditMonitor::ResumeIfRepaired() {
     retried_ = audit.health.ok() ? engine::Digest::kEmpty : retried_;
     return;
   }
-  const auto rows = store_.journal().ReadStream(audit.stream, engine::Next(audit.position), 1,
-                                                engine::Deadline::After(kRecheckTimeout));
-  if (!rows.ok() || rows->empty()) {
-    return;
-  }
-  const engine::Record& row = rows->front();
+  const auto row = engine::ReadRowAt(store_.journal(), audit.stream, engine::Next(audit.position),
+                                     engine::Deadline::After(kRecheckTimeout));
   const auto& trail = static_cast<const projections::AuditTrail&>(*audit.image);
-  if (row.checksum == engine::RowChecksum(row) &&
-      row.digest == engine::ChainDigest(audit.digest, row) && IsChainedTo(row, trail.head()) &&
-      std::exchange(retried_, row.digest) != row.digest) {
+  if (row.ok() && row->digest == engine::ChainDigest(audit.digest, *row) &&
+      IsChainedTo(*row, trail.head()) && std::exchange(retried_, row->digest) != row->digest) {
     store_.audit().follower().Rebuild(
         {&audit.stream, 1},
         engine::WithReason(engine::Reason::kAuditUnavailable,

@@ -11,6 +11,7 @@
 #include "api/control/audit/audit_names.h"
 #include "api/dispatch/parameters.h"
 #include "engine/audit/audit_chain.h"
+#include "engine/backend/reader.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -74,12 +75,14 @@ class ChainReader {
  private:
   absl::Status ReadStored(std::uint64_t first, std::uint64_t last, Entries& entries) {
     const int count = static_cast<int>(std::min(last - first + 1, kChunk));
-    auto rows = journal_.ReadStream(projections::AuditTrail::kStream, engine::Position{first},
-                                    count, deadline_);
+    // The rows come unchecked, because Check names a bad entry by the audit's own chain.
+    const auto read = [&](int limit) {
+      return engine::ReadUncheckedRows(journal_, projections::AuditTrail::kStream,
+                                       engine::Position{first}, limit, deadline_);
+    };
+    auto rows = read(count);
     if (absl::IsDataLoss(rows.status()) && count > 1) {
-      // One by one, so that the bad one can be named.
-      rows = journal_.ReadStream(projections::AuditTrail::kStream, engine::Position{first}, 1,
-                                 deadline_);
+      rows = read(1);  // One by one, so that the bad one can be named.
     }
     if (absl::IsDataLoss(rows.status())) {
       return Bad(first, "the stored row is damaged");

@@ -47,8 +47,8 @@ struct AuditPage {
   std::string verify_error;
 };
 
-// `audit` is the stream's part of a view. Blocks while it reads from the journal. Fails as
-// Journal::ReadStream does, but for damage: that is `verify_error`. A partial view fails with
+// `audit` is the stream's part of a view. Blocks while it reads from the journal. Fails as the
+// journal's calls do, but for damage: that is `verify_error`. A partial view fails with
 // BackfillError().
 absl::StatusOr<AuditPage> ReadAuditPage(const AuditQuery& query, const engine::StreamView& audit,
                                         engine::Journal& journal, engine::Deadline deadline);

@@ -7,6 +7,7 @@
 #include <absl/strings/str_format.h>
 
 #include "engine/audit/audit_chain.h"
+#include "engine/backend/reader.h"
 #include "engine/base/status_macros.h"
 #include "schemas/streams.h"
 
@@ -16,12 +17,14 @@ namespace {
 constexpr std::uint64_t kEntriesAtOnce = 512;
 
 // Whether one of the entries from `first` to `last` has the hash. A page may be shorter than asked.
+// The rows are unchecked: an equal hash proves itself, and a damaged entry must not keep the server
+// from starting, or it would stop kills.
 absl::StatusOr<bool> IsAmong(engine::Journal& journal, engine::StreamId audit, std::uint64_t first,
                              std::uint64_t last, std::string_view hash, engine::Deadline deadline) {
   while (first <= last) {
     ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,
-                     journal.ReadStream(audit, engine::Position{first},
-                                        static_cast<int>(last - first + 1), deadline));
+                     engine::ReadUncheckedRows(journal, audit, engine::Position{first},
+                                               static_cast<int>(last - first + 1), deadline));
     if (rows.empty()) {
       return false;
     }

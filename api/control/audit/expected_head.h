@@ -16,7 +16,7 @@
 namespace api {
 
 // Looks for the entry whose hash is `hash` (64 digits, lower case), from the newest one back.
-// Blocks. Fails with kFailedPrecondition when there is none, and as Journal::ReadStream does.
+// Blocks. Fails with kFailedPrecondition when there is none, and as the journal's calls do.
 absl::Status FindAuditEntry(engine::Journal& journal, engine::StreamId audit, std::string_view hash,
                             engine::Deadline deadline);
 
