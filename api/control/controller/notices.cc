@@ -4,6 +4,8 @@
 
 #include "api/common/json_fields.h"
 #include "api/identity/secrets.h"
+#include "engine/backend/reader.h"
+#include "engine/backend/row_damage.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
@@ -122,10 +124,11 @@ absl::Status PlanRequestNotices(NoticeRound& round, engine::Journal& journal,
   }
   std::vector<engine::Record> rows;
   if (cursor < end) {
-    ASSIGN_OR_RETURN(rows,
-                     journal.ReadStream(schemas::kRequestsStream, engine::Position{cursor + 1},
-                                        std::clamp(room, 1, 100),
-                                        engine::Deadline::After(std::chrono::seconds(5))));
+    auto page = engine::ReadRowsFrom(journal, schemas::kRequestsStream,
+                                     engine::Position{cursor + 1}, std::clamp(room, 1, 100),
+                                     engine::Deadline::After(std::chrono::seconds(5)));
+    RETURN_IF_ERROR(engine::WithStreamName(journal.catalogue(), page.status()));
+    rows = *std::move(page);
     std::erase_if(rows, [end](const engine::Record& row) { return Raw(row.position) > end; });
   }
   cursor = rows.empty() ? end : Raw(rows.back().position);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "engine/backend/row_damage.h"
+#include "engine/backend/stream_walk.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "projections/devices/reports.h"
@@ -26,18 +28,22 @@ absl::Status MentionScan::Advance(const std::function<absl::Status()>& go_on) {
   ASSIGN_OR_RETURN(const auto tails, journal_.Tails(engine::Deadline::After(kMentionPageTime)));
   for (const engine::StreamTail& tail : tails) {
     StreamMentions& mentions = streams_[tail.stream];
-    while (mentions.read < tail.position) {
-      RETURN_IF_ERROR(go_on());
-      ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,
-                       journal_.ReadStream(tail.stream, Next(mentions.read), kRowsInMentionPage,
-                                           engine::Deadline::After(kMentionPageTime)));
-      if (rows.empty()) {
-        return absl::UnavailableError("the store's history has changed");
+    engine::StreamWalk walk(journal_, {.stream = tail.stream,
+                                       .after = {mentions.read.position, mentions.read.digest},
+                                       .last = {tail.position, tail.digest},
+                                       .passes_gap = engine::AnyGap,
+                                       .page_rows = kRowsInMentionPage});
+    while (true) {
+      RETURN_IF_ERROR(walk.needs_page() ? go_on() : absl::OkStatus());
+      const auto row = walk.Next(engine::Deadline::After(kMentionPageTime));
+      if (!row.ok()) {
+        return engine::WithStreamName(journal_.catalogue(), row.status());
       }
-      for (const engine::Record& row : rows) {
-        Take(row, mentions);
+      if (*row == nullptr) {
+        break;
       }
-      mentions.read = rows.back().position;
+      Take(**row, mentions);
+      mentions.read = walk.cursor();
     }
   }
   return absl::OkStatus();

@@ -21,7 +21,7 @@ struct StreamMentions {
   std::int64_t past = 0;
   // A floor above this position removes all of them, if the stream has keys.
   engine::Position past_until = engine::Position::kBeforeFirst;
-  engine::Position read = engine::Position::kBeforeFirst;
+  engine::StreamCursor read;
 };
 
 class MentionScan {
@@ -30,6 +30,7 @@ class MentionScan {
   MentionScan(engine::Journal& journal, const ErasureSubject& subject);
 
   // Reads the rows that are new since the last call. An error of `go_on` ends it between two pages.
+  // A damaged or missing row fails it, because that row may name the subject.
   absl::Status Advance(const std::function<absl::Status()>& go_on);
 
   const std::map<engine::StreamId, StreamMentions>& streams() const { return streams_; }

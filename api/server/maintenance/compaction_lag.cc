@@ -1,5 +1,6 @@
 #include "api/server/maintenance/compaction_lag.h"
 
+#include "engine/backend/reader.h"
 #include "engine/backend/stream_name.h"
 #include "engine/base/status_macros.h"
 
@@ -17,8 +18,10 @@ absl::StatusOr<double> MeasureCompactionLag(engine::Journal& journal,
   if (oldest >= tail.position) {
     return 0;
   }
-  ASSIGN_OR_RETURN(const auto rows, journal.ReadStream(tail.stream, oldest, 2,
-                                                       engine::Deadline::After(kLagQueryTimeout)));
+  // These rows are unchecked, because the lag must keep growing while damage holds compaction up.
+  ASSIGN_OR_RETURN(const auto rows,
+                   engine::ReadUncheckedRows(journal, tail.stream, oldest, 2,
+                                             engine::Deadline::After(kLagQueryTimeout)));
   if (rows.empty()) {
     return absl::AbortedError("the stream has changed");
   }

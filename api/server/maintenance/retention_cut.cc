@@ -13,6 +13,7 @@
 #include "api/control/audit/export/forwarder.h"
 #include "api/dispatch/commit.h"
 #include "api/server/maintenance/retention_sweep.h"
+#include "engine/backend/reader.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
@@ -49,21 +50,19 @@ absl::StatusOr<SlowestSink> FindSlowestSink(const engine::View& main,
 // may have written it while the clock was ahead.
 absl::Status CheckCutIsStored(const projections::AuditCut& cut, engine::Timestamp now,
                               engine::Journal& journal) {
-  ASSIGN_OR_RETURN(
-      const auto rows,
-      journal.ReadStream(schemas::kAuditStream, engine::Position{cut.seq}, 1, ExportDeadline()));
-  if (!rows.empty()) {
-    ASSIGN_OR_RETURN(const auto entry, engine::DecodeAuditEntry(rows.front().payload.view()));
-    const auto stored = projections::AuditCut::In(Raw(entry.seq), entry.time, entry.what);
-    if (stored && stored->through == cut.through) {
-      return GUARD("retention.future-cut", CutoffOf(entry.time, engine::kClockTolerance) <= now)
-                 ? absl::OkStatus()
-                 : absl::OutOfRangeError(absl::StrFormat(
-                       "the cut's entry %d is dated in the future, so its rows stay", cut.seq));
-    }
+  ASSIGN_OR_RETURN(const engine::Record row,
+                   engine::ReadRowFrom(journal, schemas::kAuditStream, engine::Position{cut.seq},
+                                       ExportDeadline()));
+  ASSIGN_OR_RETURN(const auto entry, engine::DecodeAuditEntry(row.payload.view()));
+  const auto stored = projections::AuditCut::In(Raw(entry.seq), entry.time, entry.what);
+  if (!stored || stored->through != cut.through) {
+    return absl::UnavailableError(
+        absl::StrFormat("the store no longer has the cut's entry %d", cut.seq));
   }
-  return absl::UnavailableError(
-      absl::StrFormat("the store no longer has the cut's entry %d", cut.seq));
+  return GUARD("retention.future-cut", CutoffOf(entry.time, engine::kClockTolerance) <= now)
+             ? absl::OkStatus()
+             : absl::OutOfRangeError(absl::StrFormat(
+                   "the cut's entry %d is dated in the future, so its rows stay", cut.seq));
 }
 
 // Returns the step that removes the next rows from the start of the stream, up to `through`.
@@ -75,8 +74,8 @@ absl::StatusOr<engine::CompactionStep> PlanCutStep(const engine::Floor& floor,
   const std::uint64_t count =
       std::min<std::uint64_t>(through - first + 1, RetentionSweep::kRowsAtOnce) + 1;
   ASSIGN_OR_RETURN(const auto rows,
-                   journal.ReadStream(schemas::kAuditStream, engine::Position{first},
-                                      static_cast<int>(count), ExportDeadline()));
+                   engine::ReadRowsFrom(journal, schemas::kAuditStream, engine::Position{first},
+                                        static_cast<int>(count), ExportDeadline()));
   if (rows.size() < 2 || Raw(rows.front().position) != first) {
     return absl::DataLossError(absl::StrFormat("audit entry %d or the next is missing", first));
   }

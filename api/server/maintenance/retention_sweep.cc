@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "api/dispatch/commit.h"
+#include "engine/backend/reader.h"
+#include "engine/backend/row_damage.h"
 #include "engine/base/guard.h"
 #include "engine/compaction/trusted_clock.h"
 #include "projections/devices/devices.h"
@@ -64,9 +66,11 @@ absl::StatusOr<engine::Position> LastRevocationUntil(engine::Timestamp cutoff,
   std::size_t old = 0;
   for (std::size_t end = positions.size(); old < end;) {
     const std::size_t middle = old + (end - old) / 2;
-    ASSIGN_OR_RETURN(const auto rows, journal.ReadStream(projections::Devices::kStream,
-                                                         positions[middle], 1, SweepDeadline()));
-    if (!rows.empty() && GUARD("retention.since-revocation", rows.front().at <= cutoff)) {
+    // If compaction has removed the row, the next one's time errs on the side of keeping.
+    ASSIGN_OR_RETURN(const engine::Record row,
+                     engine::ReadRowFrom(journal, projections::Devices::kStream, positions[middle],
+                                         SweepDeadline()));
+    if (GUARD("retention.since-revocation", row.at <= cutoff)) {
       old = middle + 1;
     } else {
       end = middle;
@@ -130,16 +134,16 @@ struct RetentionSweep::Plan {
       if (position == engine::Position::kBeforeFirst) {
         break;
       }
-      ASSIGN_OR_RETURN(const auto rows, journal.ReadStream(projections::Reports::kStream, position,
-                                                           1, SweepDeadline()));
-      if (rows.empty() || rows.front().position != position) {
-        return false;
+      const auto row =
+          engine::ReadRowAt(journal, projections::Reports::kStream, position, SweepDeadline());
+      if (absl::IsOutOfRange(row.status())) {
+        return false;  // A newer report has replaced it.
       }
-      if (GUARD("retention.backdated-report",
-                rows.front().at <= CutoffOf(now, options.fleet_reports))) {
+      RETURN_IF_ERROR(row.status());
+      if (GUARD("retention.backdated-report", row->at <= CutoffOf(now, options.fleet_reports))) {
         break;
       }
-      ASSIGN_OR_RETURN(const std::int64_t received_at, LatestArrivalIn(rows.front().payload));
+      ASSIGN_OR_RETURN(const std::int64_t received_at, LatestArrivalIn(row->payload));
       if (!IsReportDue(received_at)) {
         return false;
       }
@@ -219,7 +223,8 @@ struct RetentionSweep::Plan {
 };
 
 absl::Status RetentionSweep::Run(const GoOn& go_on) {
-  absl::Status status = Sweep(go_on);
+  absl::Status status = engine::UnavailableIfHistoryChanged(
+      engine::WithStreamName(store_.journal().catalogue(), Sweep(go_on)));
   if (status.ok()) {
     last_success_seconds_ = engine::SystemClock().Now().micros / 1'000'000;
   } else if (absl::IsOutOfRange(status)) {

@@ -1,2 +1,3 @@
-cases += files('restore_test.cc', 'wrong_clock_test.cc')
-needs += declare_dependency(compile_args: '-DSTEPPED_CLOCK="' + stepped_clock.full_path() + '"')
+cases += files('damaged_rows_test.cc', 'restore_test.cc', 'wrong_clock_test.cc')
+needs += [kill_client_dep,
+          declare_dependency(compile_args: '-DSTEPPED_CLOCK="' + stepped_clock.full_path() + '"')]
