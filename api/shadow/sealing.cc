@@ -7,7 +7,6 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "api/common/gcm.h"
 #include "api/common/json.h"
 #include "api/common/text_file.h"
 #include "api/common/text_reader.h"
@@ -15,6 +14,7 @@
 #include "api/policy/messages.h"
 #include "engine/base/bytes.h"
 #include "engine/base/disk.h"
+#include "engine/base/gcm.h"
 #include "engine/base/guard.h"
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
@@ -50,13 +50,15 @@ std::string PairKeys::Seal(const std::string& row_id, engine::Timestamp time, st
   if (GUARD("shadow.sealed", keys_.empty())) {
     return row;
   }
-  std::string nonce(kGcmNonceBytes, '\0');
+  std::string nonce(engine::kGcmNonceBytes, '\0');
   random.Fill(nonce.data(), nonce.size());
   std::string sealed;
   JsonWriter json(sealed);
   json.BeginObject().Key("id").String(row_id).Key("time").String(engine::FormatTimestamp(time));
   json.Key("kid").String(id());
-  json.Key("enc").String(EncodeBase64(GcmEncrypt(keys_.back(), nonce, row_id, row))).EndObject();
+  json.Key("enc")
+      .String(EncodeBase64(engine::GcmEncrypt(keys_.back(), nonce, row_id, row)))
+      .EndObject();
   return sealed;
 }
 
@@ -79,7 +81,8 @@ absl::StatusOr<std::string> PairKeys::Open(std::string_view row, bool allow_plai
     return absl::InvalidArgumentError("no key given with --pair-key-file has the kid " +
                                       policy::Quoted(key_id));
   }
-  auto plain = GcmDecrypt(*key, object.Text("id"), DecodeBase64(object.Text("enc")).value_or(""));
+  auto plain =
+      engine::GcmDecrypt(*key, object.Text("id"), DecodeBase64(object.Text("enc")).value_or(""));
   if (!plain) {
     return absl::DataLossError("the row cannot be decrypted; it was changed or damaged");
   }

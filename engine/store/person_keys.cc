@@ -2,12 +2,7 @@
 
 #include "engine/person_keys.h"
 
-#include <array>
-#include <memory>
-
-#include <openssl/evp.h>
-
-#include "engine/base/guard.h"
+#include "engine/base/gcm.h"
 #include "engine/base/random.h"
 #include "engine/store/erasures.h"
 #include "engine/tables/sealing_keys.h"
@@ -17,13 +12,9 @@ namespace {
 
 constexpr char kSealedFormat = 1;
 constexpr std::size_t kSecretBytes = 32;
-constexpr std::size_t kNonceBytes = 12;
-constexpr std::size_t kTagBytes = 16;
-constexpr std::size_t kSealedHeadBytes = 1 + kPersonKeyIdBytes + kNonceBytes;
-
-const unsigned char* UnsignedBytesOf(std::string_view text) {
-  return reinterpret_cast<const unsigned char*>(text.data());
-}
+constexpr std::size_t kNonceOffset = 1 + kPersonKeyIdBytes;
+// The head is authenticated too.
+constexpr std::size_t kSealedHeadBytes = kNonceOffset + kGcmNonceBytes;
 
 std::string NewRandomBytes(std::size_t size) {
   std::string bytes(size, '\0');
@@ -36,30 +27,6 @@ absl::StatusOr<std::string> CheckedPersonKey(std::string_view key) {
     return absl::InvalidArgumentError("only PersonKeys::Seal can make a key");
   }
   return std::string(key);
-}
-
-// Seals `text` and sets `tag`, or else opens it and checks `tag`. The head is authenticated too.
-std::optional<std::string> RunCipher(bool seals, std::string_view key, std::string_view head,
-                                     std::string_view text, std::array<char, kTagBytes>& tag) {
-  const std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> owner(EVP_CIPHER_CTX_new(),
-                                                                              EVP_CIPHER_CTX_free);
-  EVP_CIPHER_CTX* const cipher = owner.get();
-  std::string result(text.size(), '\0');
-  auto* const out = reinterpret_cast<unsigned char*>(result.data());
-  int size = 0;
-  const bool is_done =
-      cipher != nullptr &&
-      EVP_CipherInit_ex(
-          cipher, EVP_aes_256_gcm(), nullptr, UnsignedBytesOf(key.substr(kPersonKeyIdBytes)),
-          UnsignedBytesOf(head.substr(head.size() - kNonceBytes)), seals ? 1 : 0) == 1 &&
-      EVP_CipherUpdate(cipher, nullptr, &size, UnsignedBytesOf(head),
-                       static_cast<int>(head.size())) == 1 &&
-      EVP_CipherUpdate(cipher, out, &size, UnsignedBytesOf(text), static_cast<int>(text.size())) ==
-          1 &&
-      (seals || EVP_CIPHER_CTX_ctrl(cipher, EVP_CTRL_GCM_SET_TAG, kTagBytes, tag.data()) == 1) &&
-      GUARD("library.sealed-tag", EVP_CipherFinal_ex(cipher, out + size, &size) == 1) &&
-      (!seals || EVP_CIPHER_CTX_ctrl(cipher, EVP_CTRL_GCM_GET_TAG, kTagBytes, tag.data()) == 1);
-  return is_done ? std::optional(std::move(result)) : std::nullopt;
 }
 
 }  // namespace
@@ -102,20 +69,15 @@ absl::StatusOr<std::string> PersonKeys::Seal(const Reader& state, const std::str
   if (found == nullptr) {
     changes.push_back(Put(person, key));
   }
-  const std::string head =
-      kSealedFormat + key.substr(0, kPersonKeyIdBytes) + NewRandomBytes(kNonceBytes);
-  std::array<char, kTagBytes> tag = {};
-  const std::optional<std::string> body = RunCipher(/*seals=*/true, key, head, text, tag);
-  if (!body) {
-    return absl::InternalError("OpenSSL could not seal the text");
-  }
-  return head + *body + std::string(tag.data(), tag.size());
+  const std::string start = kSealedFormat + key.substr(0, kPersonKeyIdBytes);
+  const std::string nonce = NewRandomBytes(kGcmNonceBytes);
+  return start + GcmEncrypt(key.substr(kPersonKeyIdBytes), nonce, start + nonce, text);
 }
 
 absl::StatusOr<std::optional<std::string>> PersonKeys::Open(const Reader& state,
                                                             const std::string& person,
                                                             std::string_view sealed) const {
-  if (sealed.size() < kSealedHeadBytes + kTagBytes || sealed.size() > 2 * kMaxRecordBytes ||
+  if (sealed.size() < kSealedHeadBytes + kGcmTagBytes || sealed.size() > 2 * kMaxRecordBytes ||
       sealed.front() != kSealedFormat) {
     return absl::InvalidArgumentError("the bytes are not sealed");
   }
@@ -124,12 +86,9 @@ absl::StatusOr<std::optional<std::string>> PersonKeys::Open(const Reader& state,
   if (key == nullptr || !key->starts_with(sealed.substr(1, kPersonKeyIdBytes))) {
     return std::nullopt;
   }
-  std::array<char, kTagBytes> tag = {};
-  sealed.copy(tag.data(), kTagBytes, sealed.size() - kTagBytes);
-  sealed.remove_suffix(kTagBytes);
   std::optional<std::string> text =
-      RunCipher(/*seals=*/false, *key, sealed.substr(0, kSealedHeadBytes),
-                sealed.substr(kSealedHeadBytes), tag);
+      GcmDecrypt(key->substr(kPersonKeyIdBytes), sealed.substr(0, kSealedHeadBytes),
+                 sealed.substr(kNonceOffset));
   if (!text) {
     return absl::InvalidArgumentError("the sealed bytes have been changed");
   }

@@ -212,6 +212,13 @@ TEST_F(EraseTest, ChangedBytesAreRefused) {
   EXPECT_THAT(Commit(*store, {keys.Put("c", "weak")}), StatusIs(StatusCode::kInvalidArgument));
 }
 
+// Another implementation of AES-256-GCM has made these bytes, from the format's description.
+TEST_F(EraseTest, TheKnownExampleOpens) {
+  ASSERT_OK(Commit(*store, {keys.Put("a", "key-name" + std::string(32, 's'))}));
+  const std::string head = std::string("\1") + "key-name" + "twelve bytes";
+  EXPECT_EQ(Open("a" + head + *FromHex("5dacba8b4791c95cf4ed6cd480f52d8409e4e6")).value(), "Ada");
+}
+
 TEST_F(EraseTest, AProcessErasesAgainWhatARestoreBringsBack) {
   ASSERT_OK(Note("a", {"Ada"}));
   ASSERT_OK(Note("b", {"Ben"}));

@@ -1,4 +1,4 @@
-#include "api/common/gcm.h"
+#include "engine/base/gcm.h"
 
 #include <memory>
 
@@ -7,17 +7,15 @@
 #include "engine/base/check.h"
 #include "engine/base/guard.h"
 
-namespace api {
+namespace engine::inline libhalo {
 namespace {
-
-constexpr std::size_t kTagBytes = 16;
 
 struct FreeContext {
   void operator()(EVP_CIPHER_CTX* context) const { EVP_CIPHER_CTX_free(context); }
 };
 using CipherContext = std::unique_ptr<EVP_CIPHER_CTX, FreeContext>;
 
-// Fetched once, as in engine/base/sha256.cc. The object lives for ever.
+// Fetched once, as in sha256.cc. The object lives for ever.
 const EVP_CIPHER* Aes256Gcm() {
   static const EVP_CIPHER* const algorithm = EVP_CIPHER_fetch(nullptr, "AES-256-GCM", nullptr);
   ENGINE_CHECK(algorithm != nullptr);
@@ -59,25 +57,25 @@ std::string GcmEncrypt(std::string_view key, std::string_view nonce, std::string
   std::string sealed(nonce);
   const CipherContext context = BeginCipher(key, nonce, purpose, true);
   sealed += UpdateCipher(context.get(), text);
-  std::string tag(kTagBytes, '\0');
+  std::string tag(kGcmTagBytes, '\0');
   int size = 0;
   ENGINE_CHECK(EVP_CipherFinal_ex(context.get(), Octets(tag), &size) == 1);
-  ENGINE_CHECK(EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_GCM_GET_TAG, kTagBytes, tag.data()) ==
+  ENGINE_CHECK(EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_GCM_GET_TAG, kGcmTagBytes, tag.data()) ==
                1);
   return sealed + tag;
 }
 
 std::optional<std::string> GcmDecrypt(std::string_view key, std::string_view purpose,
                                       std::string_view sealed) {
-  if (sealed.size() < kGcmNonceBytes + kTagBytes) {
+  if (sealed.size() < kGcmNonceBytes + kGcmTagBytes) {
     return std::nullopt;
   }
   const std::string_view nonce = sealed.substr(0, kGcmNonceBytes);
-  std::string tag(sealed.substr(sealed.size() - kTagBytes));
+  std::string tag(sealed.substr(sealed.size() - kGcmTagBytes));
   const CipherContext context = BeginCipher(key, nonce, purpose, false);
   std::string text = UpdateCipher(
-      context.get(), sealed.substr(kGcmNonceBytes, sealed.size() - kGcmNonceBytes - kTagBytes));
-  ENGINE_CHECK(EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_GCM_SET_TAG, kTagBytes, tag.data()) ==
+      context.get(), sealed.substr(kGcmNonceBytes, sealed.size() - kGcmNonceBytes - kGcmTagBytes));
+  ENGINE_CHECK(EVP_CIPHER_CTX_ctrl(context.get(), EVP_CTRL_GCM_SET_TAG, kGcmTagBytes, tag.data()) ==
                1);
   int size = 0;
   if (!GUARD("seal.tag", EVP_CipherFinal_ex(context.get(), Octets(tag), &size) == 1)) {
@@ -86,4 +84,4 @@ std::optional<std::string> GcmDecrypt(std::string_view key, std::string_view pur
   return text;
 }
 
-}  // namespace api
+}  // namespace engine::inline libhalo

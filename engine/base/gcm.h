@@ -7,15 +7,16 @@
 #include <string>
 #include <string_view>
 
-namespace api {
+namespace engine::inline libhalo {
 
 inline constexpr std::size_t kGcmNonceBytes = 12;
+inline constexpr std::size_t kGcmTagBytes = 16;
 
-// Returns the nonce, the ciphertext and a tag of 16 bytes. `purpose` is the additional data.
+// Returns the nonce, the ciphertext and the tag. `purpose` is the additional data.
 std::string GcmEncrypt(std::string_view key, std::string_view nonce, std::string_view purpose,
                        std::string_view text);
 // Returns nothing if the key or the purpose differs, or if `sealed` was changed.
 std::optional<std::string> GcmDecrypt(std::string_view key, std::string_view purpose,
                                       std::string_view sealed);
 
-}  // namespace api
+}  // namespace engine::inline libhalo
