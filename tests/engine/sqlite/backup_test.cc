@@ -8,6 +8,7 @@
 #include "engine/backend/row_damage.h"
 #include "engine/base/thread.h"
 #include "engine/state/history.h"
+#include "tests/engine/history_log.h"
 #include "tests/engine/sqlite/data_directory.h"
 #include "tests/support/logs.h"
 #include "tests/support/row_builder.h"
@@ -77,11 +78,9 @@ TEST_F(BackupTest, ARestoreIsReportedOnceAsAChangedHistory) {
   EXPECT_THAT(data_.TryOpen(),
               StatusIs(absl::StatusCode::kFailedPrecondition, HasSubstr("remove the log")));
   std::filesystem::remove(data_.path() + "/halo.db-wal");
-  const std::uint64_t before = HistoryChanges();
   ASSERT_OK(data_.TryOpen());
   EXPECT_THAT(AllPayloads(*data_.Open()), testing::ElementsAre("one"));
-  EXPECT_EQ(HistoryChanges(), before + 1);
-  EXPECT_THAT(support::LogLines(), testing::Contains(HasSubstr("history changed")));
+  EXPECT_EQ(LoggedHistoryChanges(), 1U);
 }
 
 }  // namespace

@@ -13,6 +13,7 @@
 #include "engine/memory/memory.h"
 #include "engine/startup/history_verifier.h"
 #include "engine/state/history.h"
+#include "tests/engine/history_log.h"
 #include "tests/support/hooked_journal.h"
 #include "tests/support/logs.h"
 #include "tests/support/private_directory.h"
@@ -181,9 +182,9 @@ class SnapshotTest : public testing::Test {
   }
   // Starts on another store, and returns how many streams were reported as changed.
   std::uint64_t ChangesAtStartOn(Journal& journal) {
-    const std::uint64_t before = HistoryChanges();
+    const std::uint64_t before = LoggedHistoryChanges();
     EXPECT_OK(snapshots_->Restore("main", *MakeFollower(), journal, Soon()));
-    return HistoryChanges() - before;
+    return LoggedHistoryChanges() - before;
   }
 
   std::unique_ptr<support::PrivateDirectory> directory_;

@@ -11,6 +11,7 @@
 #include "engine/read/coalescer.h"
 #include "engine/state/history.h"
 #include "engine/state/rebuilder.h"
+#include "tests/engine/history_log.h"
 #include "tests/support/hooked_journal.h"
 #include "tests/support/logs.h"
 #include "tests/support/poll.h"
@@ -98,18 +99,16 @@ class RebuildTest : public testing::Test {
 };
 
 TEST_F(RebuildTest, AnotherLifeWithTheSameHistoryIsGoneOnWith) {
-  const std::uint64_t before = HistoryChanges();
   journal_.SwitchTo(store_->journal(), "promoted");
   AppendOne(journal_, kThings, "a", "3");
   ASSERT_OK(CatchUp());
   EXPECT_EQ(Value("a"), "3");
   EXPECT_OK(follower_.view()->Whole());
-  EXPECT_EQ(HistoryChanges(), before);
+  EXPECT_EQ(LoggedHistoryChanges(), 0U);
 }
 
 TEST_F(RebuildTest, OnlyTheStreamThatDiffersStartsOver) {
   support::ExpectErrorLogs();
-  const std::uint64_t before = HistoryChanges();
   LoseTheLastThing();
   ASSERT_OK(CatchUp());
   EXPECT_EQ(Value("a"), "refused");
@@ -117,7 +116,7 @@ TEST_F(RebuildTest, OnlyTheStreamThatDiffersStartsOver) {
   EXPECT_OK(Of(kEvents).health);
   EXPECT_EQ(Of(kEvents).position, Position{1});
   EXPECT_THAT(follower_.view()->Whole(), StatusIs(absl::StatusCode::kUnavailable));
-  EXPECT_EQ(HistoryChanges(), before + 1);
+  EXPECT_EQ(LoggedHistoryChanges(), 1U);
 }
 
 TEST_F(RebuildTest, ARefoldedStreamIsShownWithTheNextWholeCut) {
@@ -260,7 +259,6 @@ TEST_F(RebuildTest, ADamagedStreamStaysStopped) {
 // Somebody put the rows back and others wrote on, all while this replica was paused.
 TEST_F(RebuildTest, AStreamThatStoppedAtAnotherHistoryStartsOver) {
   support::ExpectErrorLogs();
-  const std::uint64_t before = HistoryChanges();
   CopyTransaction(Tx{1});
   CopyTransaction(Tx{2});
   AppendOne(restored_->journal(), kThings, "a", "other");
@@ -271,7 +269,7 @@ TEST_F(RebuildTest, AStreamThatStoppedAtAnotherHistoryStartsOver) {
   Follower* const followers[] = {&follower_};
   ASSERT_OK(CheckHeads(journal_, followers, Soon()));
   EXPECT_EQ(Value("a"), "refused");
-  EXPECT_EQ(HistoryChanges(), before + 1);
+  EXPECT_EQ(LoggedHistoryChanges(), 1U);
   ASSERT_OK(follower_.Refold(journal_, Soon()));
   ASSERT_OK(CatchUp());
   EXPECT_EQ(Value("a"), "later");

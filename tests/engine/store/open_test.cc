@@ -7,6 +7,7 @@
 #include "engine/sqlite/restore.h"
 #include "engine/state/history.h"
 #include "engine/store/internals.h"
+#include "tests/engine/history_log.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"
 
@@ -181,9 +182,8 @@ TEST_F(LibraryOpenTest, ReportsARestoreOnce) {
   ASSERT_OK(Commit(*store, {kNotes.Append("lost")}));
   store.reset();
   ASSERT_OK(file::RestoreBackup({.backup = data + ".db", .dir = data, .keep = data + ".old"}));
-  const std::uint64_t before = HistoryChanges();
   ASSERT_OK(Store::Open(data, {kNotes}));
-  EXPECT_EQ(HistoryChanges(), before + 1);
+  EXPECT_EQ(LoggedHistoryChanges(), 1U);
 }
 
 TEST_F(LibraryOpenTest, RefusesAStreamOfAnotherKind) {

@@ -4,6 +4,7 @@
 #include "engine/state/history.h"
 #include "engine/store/internals.h"
 #include "engine/tables/table_projection.h"
+#include "tests/engine/history_log.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/seeded_random.h"
 
@@ -195,7 +196,6 @@ TEST_F(LibraryTest, ServesTheRestoredStateAndCountsOnlyItsOwnLoss) {
   const auto other = Store::Open(":memory:", {kNotes}).value();
   Book("a", {100, -30});
   const std::uint64_t lost_version = version();
-  const std::uint64_t in_process = HistoryChanges();
   RestoreTo(1);
   EXPECT_EQ(store->Read(kAccounts, "a").value(), 100);
   Book("a", {-1});
@@ -203,7 +203,7 @@ TEST_F(LibraryTest, ServesTheRestoredStateAndCountsOnlyItsOwnLoss) {
   EXPECT_NE(version(), lost_version);
 
   EXPECT_EQ(RuntimeOf(*store).history_changes(), 1U);
-  EXPECT_EQ(HistoryChanges(), in_process + 1);
+  EXPECT_EQ(LoggedHistoryChanges(), 1U);
   EXPECT_EQ(RuntimeOf(*other).history_changes(), 0U);
   EXPECT_EQ(RuntimeOf(*store).commit_times().LastHour(SystemClock().SinceBoot()).whole.count, 3U);
   EXPECT_EQ(RuntimeOf(*other).commit_times().LastHour(SystemClock().SinceBoot()).whole.count, 0U);
