@@ -107,11 +107,4 @@ std::optional<ConfigFile> InspectConfigFile(const std::string& text, Refusals& r
   return whole.ok() ? std::optional(std::move(file)) : std::nullopt;
 }
 
-absl::StatusOr<ConfigFile> ParseConfigFile(const std::string& text) {
-  Refusals refusals;
-  std::optional<ConfigFile> file = InspectConfigFile(text, refusals);
-  RETURN_IF_ERROR(refusals.first());
-  return std::move(file).value_or(ConfigFile());
-}
-
 }  // namespace api

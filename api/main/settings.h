@@ -41,10 +41,8 @@ struct ConfigFile {
   std::set<std::string> refused_keys;       // Their values are missing above.
 };
 
-// Reads YAML text. Fails with kInvalidArgument, naming the line: not YAML, a key that is unknown
-// or there twice, a value of the wrong kind.
-absl::StatusOr<ConfigFile> ParseConfigFile(const std::string& text);
-// Does the same, but goes on after a refused key. Returns nothing if the text is not YAML.
+// Reads YAML text, and returns nothing if it is not YAML. `refusals` gets that, and each key that
+// is unknown, is there twice or has a value of the wrong kind, as kInvalidArgument with the line.
 std::optional<ConfigFile> InspectConfigFile(const std::string& text, Refusals& refusals);
 
 // Where a file is looked for when none is named.

@@ -7,8 +7,6 @@
 namespace engine::inline libhalo {
 namespace {
 
-constexpr char kConflictUrl[] = "halo/version-conflict";
-
 bool IsLowerOrDigit(char c) {
   return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
 }
@@ -42,14 +40,8 @@ std::string DocumentKey(const DocumentId& id) {
 }
 
 absl::Status VersionConflictError(const DocumentId& id, Position expected, Position found) {
-  absl::Status status = absl::AbortedError(absl::StrFormat(
-      "document %s is at version %d, not %d", DocumentKey(id), Raw(found), Raw(expected)));
-  status.SetPayload(kConflictUrl, absl::Cord("1"));
-  return status;
-}
-
-bool IsVersionConflict(const absl::Status& status) {
-  return status.GetPayload(kConflictUrl).has_value();
+  return absl::AbortedError(absl::StrFormat("document %s is at version %d, not %d", DocumentKey(id),
+                                            Raw(found), Raw(expected)));
 }
 
 }  // namespace engine::inline libhalo

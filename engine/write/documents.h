@@ -38,9 +38,8 @@ absl::Status CheckDocumentId(const DocumentId& id);
 // `<kind>/<name>`, the key of its records.
 std::string DocumentKey(const DocumentId& id);
 
-// kAborted, marked so that IsVersionConflict knows it: the document has another version than the
-// one that was to be replaced. Nothing was written; read it again.
+// kAborted: the document has another version than the one that was to be replaced. Nothing was
+// written; read it again.
 absl::Status VersionConflictError(const DocumentId& id, Position expected, Position found);
-bool IsVersionConflict(const absl::Status& status);
 
 }  // namespace engine::inline libhalo

@@ -108,8 +108,4 @@ bool SoundsSecret(std::string_view member) {
   });
 }
 
-cel::Value Redacted(const cel::Value& value) {
-  return RedactedAt(value, 0);
-}
-
 }  // namespace projections

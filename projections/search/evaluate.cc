@@ -213,11 +213,6 @@ Truth TruthOfMember(const Test& test, const JsonSlice& member) {
   return TruthOfCell(test, IsOfNumbers(test) ? NumberCell(text) : Cell(text));
 }
 
-Truth TruthOfSearch(const Node& node, const ResourceEntry& entry, const StatusesImage* statuses) {
-  return TruthOfTree(node,
-                     [&](const Node& test) { return TruthOfTest(test.test, entry, statuses); });
-}
-
 Truth TruthOfSearchWith(const Node& node, const ResourceEntry& entry,
                         const StatusEntry* conditions) {
   return TruthOfTree(

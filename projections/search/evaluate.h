@@ -66,10 +66,8 @@ Truth TruthOfTest(const Test& test, const ResourceEntry& entry, const StatusesIm
 // The same of a member of a spec. REQUIRES: the test is of one.
 Truth TruthOfMember(const Test& test, const JsonSlice& member);
 
-// The definition of what a search finds. What lists use is projections/search/matcher.h, which is
-// faster and says the same.
-Truth TruthOfSearch(const Node& node, const ResourceEntry& entry, const StatusesImage* statuses);
-// Does the same for a state that is in no image. `conditions` may be null.
+// Judges a whole search for a state that is in no image. `conditions` may be null. Lists use
+// projections/search/matcher.h, which is faster and says the same.
 Truth TruthOfSearchWith(const Node& node, const ResourceEntry& entry,
                         const StatusEntry* conditions);
 

@@ -1,5 +1,5 @@
-// Matcher: a search, made ready to be held against many resources. Says what TruthOfSearch
-// (projections/search/evaluate.h) says, and reads of most specs nothing but their outline.
+// Matcher: a search, made ready to be held against many resources. Says what the functions of
+// projections/search/evaluate.h say, and reads of most specs nothing but their outline.
 //
 // Immutable, so thread-safe; never blocks.
 

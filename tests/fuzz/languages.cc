@@ -42,7 +42,7 @@ void CheckMatcher(const search::Node& node, const std::string& spec) {
   const auto entry = projections::ResourceEntry::Make(
       record, projections::ResourceIn(record.payload.view()), state.kind, paths);
   Require(search::Matcher(node, paths).Judge(*entry, nullptr) ==
-              search::TruthOfSearch(node, *entry, nullptr),
+              search::TruthOfSearchWith(node, *entry, nullptr),
           "the matcher agrees with the definition of a search");
 }
 

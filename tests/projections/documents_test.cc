@@ -21,13 +21,16 @@ using engine::Fence;
 using engine::FencedOutcome;
 using engine::FencedWriter;
 using engine::IsFenced;
-using engine::IsVersionConflict;
 using engine::kNoVersion;
 using engine::Position;
 using support::Soon;
 using support::StatusIs;
 
 const DocumentId kRollout = {"rollout", "checkout-2"};
+
+bool IsVersionConflict(const absl::Status& status) {
+  return absl::IsAborted(status) && status.ToString().find("is at version") != std::string::npos;
+}
 
 class DocumentsTest : public testing::Test {
  protected:

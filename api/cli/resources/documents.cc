@@ -206,7 +206,7 @@ absl::StatusOr<Documents> ParseJsonResources(const std::string& file, std::strin
 // One reader bounds all input together, so that many files cannot add up to more.
 class InputReader {
  public:
-  explicit InputReader(Content content = Content::kResources) : content_(content) {}
+  explicit InputReader(Content content) : content_(content) {}
 
   bool needs_all() const {
     return GUARD_AGAINST("cli.prune-partial", content_ == Content::kAllResources);
@@ -366,12 +366,6 @@ absl::Status Document::Refuse(const std::string& field, std::string_view message
   return absl::FailedPreconditionError(absl::StrFormat(
       "%s%s", policy::Located(file, found == field_lines.end() ? line : found->second, ""),
       message));
-}
-
-absl::StatusOr<std::vector<Document>> ParseDocuments(const std::string& file,
-                                                     std::string_view text) {
-  InputReader reader;
-  return reader.Finish(reader.Parse(file, text), file);
 }
 
 absl::StatusOr<std::vector<Document>> ReadDocuments(const std::vector<std::string>& paths,

@@ -23,17 +23,14 @@ struct Document {
   JsonValue value = {};
 };
 
-// Reads YAML or JSON: documents, lists of them, and mappings with such a list in `items`. Fails
-// with kFailedPrecondition, naming `file` and the line. Never blocks.
-absl::StatusOr<std::vector<Document>> ParseDocuments(const std::string& file,
-                                                     std::string_view text);
-
 // Documents of kinds have types in all their fields, and the caller checks those. kAllResources
 // refuses signs that a part is missing: an empty file, an empty or unread folder, or a partial
 // page.
 enum class Content { kResources, kAllResources, kKinds };
 
-// Does the same for files, folders, and `-` for standard input. Blocks.
+// Reads YAML or JSON from files, folders, and `-` for standard input: documents, lists of them, and
+// mappings with such a list in `items`. Fails with kFailedPrecondition, naming the file and the
+// line. Blocks.
 absl::StatusOr<std::vector<Document>> ReadDocuments(const std::vector<std::string>& paths,
                                                     bool is_recursive,
                                                     Content content = Content::kResources);

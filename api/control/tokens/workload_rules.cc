@@ -101,10 +101,6 @@ std::string WhyRuleFails(const policy::WorkloadRule& rule, const JsonObject& cla
 
 }  // namespace
 
-bool MatchesClaimPattern(std::string_view pattern, const std::string& text) {
-  return ClaimPattern(pattern).Matches(text);
-}
-
 std::optional<std::string> MatchingClaim(const JsonObject& claims,
                                          const policy::ClaimMatch& match) {
   const JsonValue* claim = ClaimAt(claims, match.claim);

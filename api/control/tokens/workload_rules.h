@@ -9,11 +9,9 @@
 
 namespace api {
 
-// Knows `*`, `?`, `[a-z]`, `[^a-z]` and `\` as an escape. Only `**` and `/` match a `/`.
-bool MatchesClaimPattern(std::string_view pattern, const std::string& text);
-
 // Returns the claim that an entry of a rule's `match` names, as text, if it fits the entry's
-// pattern. Of a list, it returns the first item that fits.
+// pattern. Of a list, it returns the first item that fits. A pattern knows `*`, `?`, `[a-z]`,
+// `[^a-z]` and `\` as an escape. Only `**` and `/` match a `/`.
 std::optional<std::string> MatchingClaim(const JsonObject& claims, const policy::ClaimMatch& match);
 
 struct WorkloadMatch {

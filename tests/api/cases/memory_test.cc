@@ -10,6 +10,7 @@
 #include "schemas/streams.h"
 #include "tests/api/cases/identity_worlds.h"
 #include "tests/api/cases/suites.h"
+#include "tests/api/main/config_text.h"
 #include "tests/support/private_directory.h"
 #include "tests/support/status_matchers.h"
 

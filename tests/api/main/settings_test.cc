@@ -6,6 +6,7 @@
 #include "api/main/serve_config.h"
 #include "api/main/values.h"
 #include "schemas/streams.h"
+#include "tests/api/main/config_text.h"
 #include "tests/api/main/settings_fixture.h"
 #include "tests/support/certificate.h"
 #include "tests/support/status_matchers.h"

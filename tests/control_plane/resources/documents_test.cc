@@ -9,6 +9,7 @@
 #include "api/common/text_file.h"
 #include "engine/base/status_message.h"
 #include "tests/control_plane/resources/fixture.h"
+#include "tests/support/private_directory.h"
 #include "tests/support/seeded_random.h"
 
 namespace resource_cli {
@@ -16,9 +17,12 @@ namespace {
 
 // Returns the line and the value of each document, or the error.
 std::string Parsed(const std::string& text, const std::string& file = "f") {
-  const auto documents = api::cli::resources::ParseDocuments(file, text);
+  static const auto folder = support::PrivateDirectory::Make().value();
+  const std::string prefix = folder->path() + "/";
+  const auto documents =
+      api::cli::resources::ReadDocuments({folder->Write(file, text).value()}, false);
   if (!documents.ok()) {
-    return engine::MessageOf(documents.status());
+    return api::Substitute(engine::MessageOf(documents.status()), {{prefix, ""}});
   }
   std::string all;
   for (const auto& document : *documents) {

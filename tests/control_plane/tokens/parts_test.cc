@@ -42,8 +42,8 @@ TEST(ClaimPatternTest, NoWildcardCrossesASlash) {
       {"main", "main", "Main"}, {"a/**", "a/b/c", "ab/c"}, {"**/a*", "b/c/ab", "b/a/c"},
       {"[a^]", "^", "b"}};
   for (const auto& [pattern, good, bad] : rows) {
-    EXPECT_TRUE(api::MatchesClaimPattern(pattern, good)) << pattern;
-    EXPECT_FALSE(api::MatchesClaimPattern(pattern, bad)) << pattern;
+    EXPECT_TRUE(api::MatchingClaim({{"sub", good}}, {"sub", pattern})) << pattern;
+    EXPECT_FALSE(api::MatchingClaim({{"sub", bad}}, {"sub", pattern})) << pattern;
   }
 }
 

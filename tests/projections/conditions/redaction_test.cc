@@ -8,7 +8,8 @@ namespace projections {
 namespace {
 
 std::string Of(std::string_view json) {
-  return *cel::JsonOfValue(Redacted(*cel::ValueOfJson(json)), 100'000);
+  std::size_t steps = 0;
+  return *cel::JsonOfValue(RedactedJson(json, steps), 100'000);
 }
 
 TEST(RedactionTest, HidesWhatSoundsSecretWhereverItIs) {
@@ -55,13 +56,15 @@ TEST(RedactionTest, NothingIsShownThatIsTooDeepToBeLookedAt) {
 }
 
 TEST(RedactionTest, ALargeTextReadsAsIfItWereParsedWhole) {
-  const std::string padding = '"' + std::string(300, 'x') + '"';
-  std::string json =
-      R"({"a\"\u00e9":[1.5,null,9007199254740993],"password":{"p":)" + padding + "}}";
+  // The two differ only in a secret, and the first stays short enough to be parsed whole.
+  const std::string start = R"({"a\"\u00e9":[1.5,null,9007199254740993],"password":{"p":")";
+  std::string small = start + R"("}})";
+  std::string large = start + std::string(300, 'x') + R"("}})";
   for (int depth = 0; depth < 14; ++depth) {
-    std::size_t steps = 0;
-    EXPECT_EQ(*cel::JsonOfValue(RedactedJson(json, steps), 100'000), Of(json)) << depth;
-    json.insert(0, R"({"list":[true,)").append("]}");
+    EXPECT_EQ(Of(large), Of(small)) << depth;
+    for (std::string* json : {&small, &large}) {
+      json->insert(0, R"({"l":[true,)").append("]}");
+    }
   }
 }
 

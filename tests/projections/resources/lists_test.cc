@@ -189,7 +189,8 @@ std::vector<const ResourceEntry*> Defined(RandomRows& rows, const ListScope& sco
         scope.tenant.Sees(*entry) &&
         (scope.ref_target_id.empty() || Refers(*entry, scope.ref_type, scope.ref_target_id)) &&
         (options.search == nullptr ||
-         search::TruthOfSearch(*options.search, *entry, rows.statuses()) == search::Truth::kTrue)) {
+         search::TruthOfSearchWith(*options.search, *entry, rows.statuses()->Find(entry->id())) ==
+             search::Truth::kTrue)) {
       all.push_back(entry);
     }
   }

@@ -34,7 +34,7 @@ class EvaluateTest : public testing::Test {
     const auto node = ParseSearch(text);
     EXPECT_TRUE(node.ok()) << node.status();
     const bool found =
-        node.ok() && TruthOfSearch(*node, *store_.Find(id_), nullptr) == Truth::kTrue;
+        node.ok() && TruthOfSearchWith(*node, *store_.Find(id_), nullptr) == Truth::kTrue;
     if (node.ok()) {
       const Matcher matcher(*node, store_.image()->spec_paths());
       EXPECT_EQ(matcher.Judge(*store_.Find(id_), nullptr) == Truth::kTrue, found) << text;

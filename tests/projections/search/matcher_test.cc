@@ -35,7 +35,7 @@ class MatcherTest : public testing::Test {
   bool Finds(const ResourceEntry& entry, std::string_view text) const {
     const auto node = ParseSearch(text);
     EXPECT_OK(node);
-    const Truth truth = TruthOfSearch(*node, entry, nullptr);
+    const Truth truth = TruthOfSearchWith(*node, entry, nullptr);
     EXPECT_EQ(Matcher(*node, paths_).Judge(entry, nullptr), truth) << text;
     return truth == Truth::kTrue;
   }
@@ -53,7 +53,7 @@ TEST_F(MatcherTest, SaysWhatTheDefinitionSays) {
     const auto entry = With(spec);
     for (int search = 0; search < 25; ++search) {
       const Node node = specs.Search(static_cast<int>(random.Below(4)));
-      const Truth truth = TruthOfSearch(node, *entry, nullptr);
+      const Truth truth = TruthOfSearchWith(node, *entry, nullptr);
       found += truth == Truth::kTrue ? 1 : 0;
       ASSERT_EQ(Matcher(node, paths_).Judge(*entry, nullptr), truth)
           << spec << "\n"
