@@ -3,12 +3,12 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/doctor/checks.h"
+#include "engine/backend/reader.h"
 #include "engine/backend/stream_name.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "engine/startup/checkpoint_store.h"
 #include "engine/startup/live_rows.h"
-#include "projections/stream_rows.h"
 
 namespace api::cli::doctor {
 namespace {
@@ -38,8 +38,8 @@ absl::StatusOr<double> MeanRecordBytes(engine::Journal& journal, engine::StreamI
   double bytes = 0;
   int count = 0;
   for (std::uint64_t from = Raw(after) + 1; from <= Raw(last);) {
-    ASSIGN_OR_RETURN(const auto rows, journal.ReadStream(stream, engine::Position{from}, kPageRows,
-                                                         SampleDeadline()));
+    ASSIGN_OR_RETURN(const auto rows, ReadRowsFrom(journal, stream, engine::Position{from},
+                                                   kPageRows, SampleDeadline()));
     from += step;
     for (const engine::Record& row : rows) {
       from = std::max(from, Raw(row.position) + 1);
@@ -67,8 +67,9 @@ absl::StatusOr<double> BytesOfLastDay(engine::Journal& journal, const engine::St
   const auto is_left_out = [&](const engine::Record& row) {
     return row.position <= tail.floor.position || row.at.micros <= now.micros - 24 * kHour;
   };
-  ASSIGN_OR_RETURN(const auto before, projections::FindLastRow(journal, tail.stream, tail.position,
-                                                               SampleDeadline, is_left_out));
+  ASSIGN_OR_RETURN(const auto before,
+                   FindLastRow(journal, tail.stream, {tail.floor.position, tail.position},
+                               SampleDeadline(), is_left_out));
   const engine::Position after = before ? before->position : engine::Position::kBeforeFirst;
   ASSIGN_OR_RETURN(const double mean, MeanRecordBytes(journal, tail.stream, after, tail.position));
   const double hours = before ? static_cast<double>(now.micros - before->at.micros) / kHour : 24;

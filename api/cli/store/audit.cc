@@ -1,7 +1,6 @@
 // `halo audit verify`.
 
 #include <algorithm>
-#include <deque>
 #include <map>
 #include <memory>
 
@@ -12,14 +11,17 @@
 #include "api/cli/store/audit_copy.h"
 #include "api/cli/store/audit_list.h"
 #include "api/cli/store/commands.h"
-#include "api/cli/store/print.h"
 #include "api/cli/store/signed_chain.h"
 #include "api/cli/store/storage.h"
 #include "api/cli/store/store_layout.h"
 #include "engine/audit/audit_chain.h"
 #include "engine/audit/audit_cover.h"
+#include "engine/backend/reader.h"
+#include "engine/backend/row_damage.h"
+#include "engine/backend/stream_check.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 #include "projections/audit_cut.h"
 
 namespace api::cli {
@@ -37,24 +39,21 @@ class ForwardReader {
 
   // Appends the rows of `range` to `rows`, as many as there are.
   absl::Status Read(const engine::CoveredRange& range, std::vector<Record>& rows) {
-    // An entry that was owed can cover earlier rows than the entry before it.
-    if (range.first < reached_) {
-      ahead_.clear();
-    }
-    reached_ = range.last;
     for (Position next = range.first; next <= range.last; next = Next(next)) {
-      while (!ahead_.empty() && ahead_.front().position < next) {
-        ahead_.pop_front();
+      // An entry that was owed can cover earlier rows than the entry before it.
+      if (page_.empty() || next < from_ || next > page_.back().position) {
+        auto page = ReadRowsFrom(journal_, stream_, next, kRowsAtOnce, Deadline::Infinite());
+        if (engine::IsHistoryChanged(page.status())) {
+          break;  // The stream ends too early, so the entry's hash will not fit.
+        }
+        ASSIGN_OR_RETURN(page_, std::move(page));
+        from_ = next;
       }
-      if (ahead_.empty()) {
-        ASSIGN_OR_RETURN(const std::vector<Record> read,
-                         journal_.ReadStream(stream_, next, kRowsAtOnce, Deadline::Infinite()));
-        ahead_.assign(read.begin(), read.end());
+      const auto row = std::ranges::lower_bound(page_, next, {}, &Record::position);
+      if (row->position != next) {
+        break;
       }
-      if (ahead_.empty() || ahead_.front().position != next) {
-        return absl::OkStatus();
-      }
-      rows.push_back(ahead_.front());
+      rows.push_back(*row);
     }
     return absl::OkStatus();
   }
@@ -62,8 +61,8 @@ class ForwardReader {
  private:
   engine::Journal& journal_;
   const engine::StreamId stream_;
-  std::deque<Record> ahead_;
-  Position reached_ = Position::kBeforeFirst;
+  std::vector<Record> page_;  // It has the rows from `from_` on that compaction has left.
+  Position from_ = Position::kBeforeFirst;
 };
 
 class ChainVerifier {
@@ -82,7 +81,7 @@ class ChainVerifier {
   }
 
   absl::Status Take(const Record& row) {
-    RETURN_IF_ERROR(CheckRow(row, NameOf(journal_.catalogue(), audit_)));
+    RETURN_IF_ERROR(VerifyChecksum(row));
     const auto entry = engine::DecodeAuditEntry(row.payload.view());
     if (!entry.ok()) {
       return Broken(row, engine::MessageOf(entry.status()));
@@ -185,7 +184,7 @@ absl::StatusOr<VerifiedAudit> VerifyAuditOf(engine::Journal& journal, SignedChai
   Progress progress("verifying entries:", 0);
   const auto take = [&](std::span<const Record> rows) -> absl::Status {
     for (const Record& row : rows) {
-      RETURN_IF_ERROR(chain.Take(row));
+      RETURN_IF_ERROR(engine::WithStreamName(journal.catalogue(), chain.Take(row)));
       // Between the two sweeps of a cut, the store has rows from before a new sink's copy.
       if (heads != nullptr && Raw(row.position) >= heads->first()) {
         ASSIGN_OR_RETURN(const auto entry, ExportedEntry::FromPayload(row.payload.view()));

@@ -5,9 +5,11 @@
 
 #include "api/cli/core/nouns.h"
 #include "api/cli/store/audit_copy.h"
+#include "api/cli/store/reading.h"
 #include "api/cli/store/signed_chain.h"
 #include "api/cli/store/storage.h"
 #include "api/common/terminal_text.h"
+#include "engine/backend/row_damage.h"
 #include "engine/base/status_macros.h"
 #include "schemas/streams.h"
 
@@ -34,19 +36,19 @@ absl::Status ReadForProof(const AuditProveFlags& flags, const EntryVisitor& visi
     return absl::OkStatus();
   }
   ASSIGN_OR_RETURN(const auto store, OpenStore(flags.store));
-  for (engine::Position next{flags.seq};;) {
-    ASSIGN_OR_RETURN(const auto rows,
-                     store->journal().ReadStream(schemas::kAuditStream, next, kRowsAtOnce,
-                                                 engine::Deadline::Infinite()));
-    if (rows.empty()) {
-      return absl::OkStatus();
-    }
-    for (const engine::Record& row : rows) {
-      ASSIGN_OR_RETURN(const auto entry, ExportedEntry::FromPayload(row.payload.view()));
-      RETURN_IF_ERROR(visit(entry));
-    }
-    next = Next(rows.back().position);
-  }
+  engine::Journal& journal = store->journal();
+  ASSIGN_OR_RETURN(const auto tails, journal.Tails(engine::Deadline::Infinite()));
+  engine::StreamWalk walk(journal, {.stream = schemas::kAuditStream,
+                                    .after = {engine::Position{flags.seq - 1}},
+                                    .last = {TailOf(tails, schemas::kAuditStream).position},
+                                    .passes_gap = engine::AnyGap});
+  const auto take = [&](const engine::Record& row) -> absl::StatusOr<bool> {
+    ASSIGN_OR_RETURN(const auto entry, ExportedEntry::FromPayload(row.payload.view()));
+    RETURN_IF_ERROR(visit(entry));
+    return true;
+  };
+  return engine::WithStreamName(journal.catalogue(),
+                                walk.ForEach(engine::Deadline::Infinite(), take));
 }
 
 // Prints the entries from `seq` to the first signed head that covers it, one on each line. Prints

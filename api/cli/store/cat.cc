@@ -14,7 +14,6 @@
 #include "api/cli/core/terminal.h"
 #include "api/cli/store/commands.h"
 #include "api/cli/store/follow.h"
-#include "api/cli/store/print.h"
 #include "api/cli/store/row_printer.h"
 #include "api/cli/store/storage.h"
 #include "api/cli/store/stream_place.h"
@@ -110,14 +109,13 @@ absl::Status CatStoredStreams(FollowedStore& store, RowPrinter& printer, CatPlac
   }
   RETURN_IF_ERROR(places.TakeEnds(std::move(ends)));
   const auto print_page = [&](StreamPlace& place) -> absl::Status {
-    ASSIGN_OR_RETURN(const StreamSpec spec, FindStream(store.catalogue(), place.stream()));
-    ASSIGN_OR_RETURN(const std::vector<Record> rows, store.ReadPage(spec.id, place.next()));
-    return place.TakePage(rows, [&](const Record& row) -> absl::Status {
-      RETURN_IF_ERROR(CheckRow(row, spec.name));
+    ASSIGN_OR_RETURN(std::vector<Record> rows, place.ReadPage(store.journal()));
+    RETURN_IF_ERROR(store.Annotate(rows));
+    for (const Record& row : rows) {
       ASSIGN_OR_RETURN(const std::string line, printer.Line(store, row));
       out << PrintableJson(line) << "\n";
-      return absl::OkStatus();
-    });
+    }
+    return absl::OkStatus();
   };
   return places.Print(print_page, out);
 }
@@ -152,22 +150,23 @@ std::uint64_t LeadingNumberOf(std::string_view text, int base) {
 
 absl::Status CatServedPage(const RecordsFlags& flags, StreamPlace& place, std::ostream& out) {
   ASSIGN_OR_RETURN(const std::string page, FetchRecords(flags, place));
-  std::vector<Record> rows;  // The payload of each is its line.
-  for (projections::search::JsonMembers lines(RawMemberOf(page, "records")); lines.Next();) {
+  const engine::Position from = place.next();
+  for (projections::search::JsonMembers lines(RawMemberOf(page, "records"));
+       !place.is_past() && lines.Next();) {
     const std::string_view line = lines.value().text;
     const auto number = [line](const std::string& key, int base) {
       return LeadingNumberOf(engine::Trim(RawMemberOf(line, key), "\""), base);
     };
-    Record& row = rows.emplace_back();
+    Record row;
     row.position = engine::Position{number("position", 10)};
     row.checksum = number("checksum", 16);
     row.digest = engine::Digest{number("digest", 16)};
-    row.payload = engine::Payload(line);
+    ASSIGN_OR_RETURN(const bool is_in_range, place.TakeServed(row));
+    if (is_in_range) {
+      out << Printable(PrintableJson(line)) << "\n";
+    }
   }
-  return place.TakePage(rows, [&out](const Record& row) {
-    out << Printable(PrintableJson(row.payload.view())) << "\n";
-    return absl::OkStatus();
-  });
+  return place.next() == from ? LostRecordsError(place.stream()) : absl::OkStatus();
 }
 
 absl::Status CatServedStreams(const RecordsFlags& flags, CatPlaces& places, std::ostream& out) {

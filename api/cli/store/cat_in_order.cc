@@ -1,11 +1,12 @@
 // `halo journal cat --in-order`.
 
+#include <algorithm>
+#include <map>
 #include <set>
 #include <sstream>
 
 #include "api/cli/store/cat.h"
 #include "api/cli/store/follow.h"
-#include "api/cli/store/ordered_rows.h"
 #include "api/cli/store/print.h"
 #include "api/cli/store/row_printer.h"
 #include "api/common/terminal_text.h"
@@ -18,8 +19,8 @@ namespace {
 // The checkpoint of a line from which no reader can go on.
 constexpr char kPartialCheckpoint[] = "partial";
 
-// Chooses the streams of `--in-order`. By default those are a program's streams of events, because
-// a purge would make the reader begin again.
+// Chooses the streams of `--in-order`, and keeps its places in them. By default those are a
+// program's streams of events, because a purge would make the reader begin again.
 class OrderedStreams {
  public:
   static absl::StatusOr<OrderedStreams> Make(const CatFlags& flags,
@@ -40,15 +41,15 @@ class OrderedStreams {
     std::istringstream names(flags.stream);
     for (std::string name; std::getline(names, name, ',');) {
       ASSIGN_OR_RETURN(const engine::StreamSpec spec, FindStream(catalogue, name));
-      made.rows_.Add(spec, after.Of(spec.id));
+      made.Add(spec, after.Of(spec.id));
     }
     for (const engine::StreamSpec& spec : flags.stream.empty() ? catalogue : engine::Catalogue()) {
       if (after.streams().contains(spec.id)) {
-        made.rows_.Add(spec, after.Of(spec.id));
+        made.Add(spec, after.Of(spec.id));
         made.decided_.insert(spec.id);
       }
     }
-    if (made.rows_.checkpoint() != after) {
+    if (made.checkpoint_ != after) {
       return absl::InvalidArgumentError(
           "the checkpoint has a place in a stream that this command does not read; name that in "
           "--stream, let the role read it, or begin again from the start");
@@ -56,33 +57,73 @@ class OrderedStreams {
     return made;
   }
 
-  // Only its records say whether a stream holds states.
-  absl::StatusOr<OrderedRows*> RowsAt(engine::Journal& journal,
-                                      std::span<const engine::StreamTail> tails) {
-    if (are_named_) {
-      return &rows_;
+  // Returns a walk of each stream up to `tails`. Compaction leaves gaps below a stream's floor, and
+  // a reader from the start may pass them for as long as that floor stays.
+  absl::StatusOr<std::vector<FollowedWalk>> WalksTo(FollowedStore& store,
+                                                    std::span<const engine::StreamTail> tails) {
+    RETURN_IF_ERROR(are_named_ ? absl::OkStatus() : AddStreamsOfEvents(store.journal(), tails));
+    std::vector<FollowedWalk> walks;
+    for (auto& [id, stream] : streams_) {
+      const engine::Checkpoint after = checkpoint_.Of(id);
+      if (after == engine::Checkpoint()) {
+        stream.began_below = TailOf(tails, id).floor;
+      }
+      const auto is_first = [first = stream.began_below](const engine::Floor& floor) {
+        return floor == first;
+      };
+      walks.emplace_back(store, stream.spec,
+                         engine::WalkOptions{.stream = id,
+                                             .after = BoundAt(after),
+                                             .last = BoundAt(EndOfStream(tails, id)),
+                                             .passes_gap = is_first});
     }
+    return walks;
+  }
+
+  // Moves past the row, and returns the checkpoint of its line. Below such a floor, the reader has
+  // left out rows before it got those that replaced them, and a restore could bring the former
+  // back.
+  std::string Pass(const engine::Record& row) {
+    checkpoint_.Pass(row);
+    const bool is_below_a_floor = std::ranges::any_of(streams_, [this](const auto& entry) {
+      return checkpoint_.Of(entry.first).position() < entry.second.began_below.position;
+    });
+    return is_below_a_floor ? kPartialCheckpoint : checkpoint_.ToString();
+  }
+
+ private:
+  struct Stream {
+    engine::StreamSpec spec;
+    engine::Floor began_below = {};
+  };
+
+  void Add(const engine::StreamSpec& spec, engine::Checkpoint after) {
+    checkpoint_.Set(spec.id, after);
+    streams_.emplace(spec.id, Stream{spec});
+  }
+
+  // Only its records say whether a stream holds states.
+  absl::Status AddStreamsOfEvents(engine::Journal& journal,
+                                  std::span<const engine::StreamTail> tails) {
     for (const engine::StreamSpec& spec : journal.catalogue()) {
       const engine::Position end = TailOf(tails, spec.id).position;
       if (end == engine::Position::kBeforeFirst || decided_.contains(spec.id) ||
           spec.name.starts_with(engine::kOwnStreamPrefix)) {
         continue;
       }
-      ASSIGN_OR_RETURN(const auto last,
-                       journal.ReadStream(spec.id, end, 1, engine::Deadline::Infinite()));
-      if (last.empty()) {
-        return absl::AbortedError("history changed: stream " + spec.name + " has lost records");
-      }
-      if ((last.front().flags & engine::kStateRecord) == 0) {
-        rows_.Add(spec, {});
+      ASSIGN_OR_RETURN(
+          const engine::Record last,
+          Explained(spec, ReadRowFrom(journal, spec.id, end, engine::Deadline::Infinite())));
+      if ((last.flags & engine::kStateRecord) == 0) {
+        Add(spec, {});
       }
       decided_.insert(spec.id);
     }
-    return &rows_;
+    return absl::OkStatus();
   }
 
- private:
-  OrderedRows rows_;
+  std::map<engine::StreamId, Stream> streams_;
+  engine::MergedCheckpoint checkpoint_;
   bool are_named_ = false;
   std::set<engine::StreamId> decided_;
 };
@@ -99,17 +140,18 @@ absl::Status CatInOrder(const CatFlags& flags, std::ostream& out) {
       ASSIGN_OR_RETURN(streams, OrderedStreams::Make(flags, store.catalogue()));
     }
     ASSIGN_OR_RETURN(const auto tails, store.Tails());
-    ASSIGN_OR_RETURN(OrderedRows* const rows, streams.RowsAt(store.journal(), tails));
+    ASSIGN_OR_RETURN(std::vector<FollowedWalk> walks, streams.WalksTo(store, tails));
     const auto print = [&](const engine::Record& row) -> absl::StatusOr<bool> {
       ASSIGN_OR_RETURN(std::string line, printer->Line(store, row));
-      const std::string checkpoint =
-          rows->is_below_a_floor() ? kPartialCheckpoint : rows->checkpoint().ToString();
-      line.insert(1, R"("checkpoint":")" + checkpoint + R"(",)");
+      line.insert(1, R"("checkpoint":")" + streams.Pass(row) + R"(",)");
       return (out << PrintableJson(line) << "\n").good();
     };
-    const absl::Status printed = rows->Read(store, tails, print).status();
+    const absl::Status printed = engine::MergeWalks(walks, engine::Deadline::Infinite(), print);
     out.flush();
-    return printed;
+    return absl::IsOutOfRange(printed)
+               ? absl::OutOfRangeError(engine::MessageOf(printed) +
+                                       " before it was read; begin again from the start")
+               : printed;
   };
   RETURN_IF_ERROR(store.Follow(print_news, [&] { return flags.follow && out.good(); }));
   return printer->CheckAllFitted();

@@ -14,7 +14,7 @@
 
 #include "api/cli/core/style.h"
 #include "api/cli/store/commands.h"
-#include "api/cli/store/print.h"
+#include "api/cli/store/reading.h"
 #include "engine/base/status_macros.h"
 
 namespace api::cli {
@@ -27,17 +27,6 @@ using engine::StreamTail;
 struct Source {
   engine::Journal& journal;
   std::vector<StreamTail> tails;
-
-  // Of a stream that is not there: one without records.
-  StreamTail TailOf(engine::StreamId stream) const {
-    const auto tail = std::ranges::find(tails, stream, &StreamTail::stream);
-    if (tail != tails.end()) {
-      return *tail;
-    }
-    StreamTail empty;
-    empty.stream = stream;
-    return empty;
-  }
 };
 
 struct Difference {
@@ -52,21 +41,19 @@ struct Compared {
   std::optional<Difference> difference;
 };
 
-absl::StatusOr<engine::Digest> DigestAt(const Source& source, const std::string& name,
-                                        engine::StreamId stream, Position position) {
+absl::StatusOr<engine::Digest> DigestAt(const Source& source, const engine::StreamSpec& stream,
+                                        Position position) {
   if (position == Position::kBeforeFirst) {
     return engine::Digest::kEmpty;
   }
-  ASSIGN_OR_RETURN(const auto rows,
-                   source.journal.ReadStream(stream, position, 1, Deadline::Infinite()));
-  if (rows.empty() || rows.front().position != position) {
-    return absl::DataLossError(
-        absl::StrFormat("stream %s position %d is missing", name, Raw(position)));
-  }
-  return rows.front().digest;
+  ASSIGN_OR_RETURN(
+      const engine::Record row,
+      Explained(stream, ReadRowAt(source.journal, stream.id, position, Deadline::Infinite())));
+  return row.digest;
 }
 
 absl::StatusOr<std::optional<Difference>> FirstDifference(const Source& a, const Source& b,
+                                                          const engine::StreamSpec& spec,
                                                           const Compared& stream) {
   const StreamTail& here = stream.here;
   const StreamTail& there = stream.there;
@@ -74,8 +61,8 @@ absl::StatusOr<std::optional<Difference>> FirstDifference(const Source& a, const
     return std::nullopt;
   }
   const auto same_at = [&](Position position) -> absl::StatusOr<bool> {
-    ASSIGN_OR_RETURN(const auto left, DigestAt(a, stream.name, here.stream, position));
-    ASSIGN_OR_RETURN(const auto right, DigestAt(b, stream.name, here.stream, position));
+    ASSIGN_OR_RETURN(const auto left, DigestAt(a, spec, position));
+    ASSIGN_OR_RETURN(const auto right, DigestAt(b, spec, position));
     return left == right;
   };
   Position same = std::max(here.floor.position, there.floor.position);
@@ -141,9 +128,9 @@ absl::StatusOr<std::vector<Compared>> Compare(const Source& here, const Source& 
   }
   std::vector<Compared> streams;
   for (const engine::StreamSpec& spec : catalogue) {
-    Compared& stream = streams.emplace_back(
-        Compared{spec.name, here.TailOf(spec.id), there.TailOf(spec.id), std::nullopt});
-    ASSIGN_OR_RETURN(stream.difference, FirstDifference(here, there, stream));
+    Compared& stream = streams.emplace_back(Compared{spec.name, TailOf(here.tails, spec.id),
+                                                     TailOf(there.tails, spec.id), std::nullopt});
+    ASSIGN_OR_RETURN(stream.difference, FirstDifference(here, there, spec, stream));
   }
   return streams;
 }

@@ -9,7 +9,6 @@
 #include "api/cli/store/event_tables.h"
 #include "api/cli/store/follow.h"
 #include "api/cli/store/mirror_repair.h"
-#include "api/cli/store/ordered_rows.h"
 #include "api/cli/store/print.h"
 #include "api/cli/store/row_printer.h"
 #include "api/cli/store/store.h"
@@ -126,12 +125,10 @@ class EventMirror {
   absl::StatusOr<bool> UpdateRows(EventTables& tables, MirroredStreams& mirrored) {
     // Another mirror may have got further while this one waited for its turn.
     ASSIGN_OR_RETURN(const auto ends, store_.Tails());
-    OrderedRows rows(OrderedRows::Gaps::kAll);
     for (const auto& [name, spec] : streams_) {
       RETURN_IF_ERROR(FindPlace(spec, TailOf(ends, spec.id).floor, tables, mirrored));
-      rows.Add(spec, mirrored[name].after);
     }
-    ASSIGN_OR_RETURN(bool is_current, AddRows(ends, rows, tables, mirrored));
+    ASSIGN_OR_RETURN(bool is_current, AddRows(ends, tables, mirrored));
     ASSIGN_OR_RETURN(const auto floors, store_.Tails());
     for (const auto& [name, spec] : streams_) {
       MirroredStream& stream = mirrored[name];
@@ -227,21 +224,40 @@ class EventMirror {
         "; give the same --schema and --root-type, or delete its row of halo_events.streams");
   }
 
-  // The rows replace any that the mirror has at their positions, and move its places.
-  absl::StatusOr<bool> AddRows(std::span<const engine::StreamTail> ends, OrderedRows& rows,
-                               EventTables& tables, MirroredStreams& mirrored) {
+  // The rows replace any that the mirror has at their positions, and move its places. It passes
+  // every gap, because MirrorRepair finds the rows that were replaced. Returns whether it has all.
+  absl::StatusOr<bool> AddRows(std::span<const engine::StreamTail> ends, EventTables& tables,
+                               MirroredStreams& mirrored) {
+    engine::MergedCheckpoint added;
+    std::vector<FollowedWalk> walks;
+    for (const auto& [name, spec] : streams_) {
+      added.Set(spec.id, mirrored[name].after);
+      walks.emplace_back(store_, spec,
+                         engine::WalkOptions{.stream = spec.id,
+                                             .after = BoundAt(mirrored[name].after),
+                                             .last = BoundAt(EndOfStream(ends, spec.id)),
+                                             .passes_gap = engine::AnyGap});
+    }
     std::string lines;
     std::size_t bytes = 0;
     const auto send = [&]() -> absl::Status {
       for (const auto& [name, spec] : streams_) {
-        const engine::Checkpoint last = rows.checkpoint().Of(spec.id);
+        const engine::Checkpoint last = added.Of(spec.id);
         if (const auto before = std::exchange(mirrored[name].after, last); before != last) {
           RETURN_IF_ERROR(tables.RemoveAfter(name, before.position(), last.position()));
         }
       }
       return lines.empty() ? absl::OkStatus() : tables.AddRecords(std::exchange(lines, {}) + "]");
     };
+    engine::Tx tx = {};
+    bool is_current = true;
     const auto add = [&](const engine::Record& row) -> absl::StatusOr<bool> {
+      // A commit has only whole writes.
+      if (std::exchange(tx, row.tx) != row.tx && bytes >= kMirroredBytesOfCommit) {
+        is_current = false;
+        return false;
+      }
+      added.Pass(row);
       ASSIGN_OR_RETURN(std::string line, printer_->Line(store_, row));
       if (HasZeroCharacter(line)) {
         ASSIGN_OR_RETURN(line, of_bytes_->Line(store_, row));
@@ -249,9 +265,9 @@ class EventMirror {
       bytes += line.size();
       lines.append(lines.empty() ? "[" : ",").append(line);
       RETURN_IF_ERROR(lines.size() < kMirroredBytesOfStatement ? absl::OkStatus() : send());
-      return bytes < kMirroredBytesOfCommit;
+      return true;
     };
-    ASSIGN_OR_RETURN(const bool is_current, rows.Read(store_, ends, add));
+    RETURN_IF_ERROR(engine::MergeWalks(walks, engine::Deadline::Infinite(), add));
     RETURN_IF_ERROR(send());
     return is_current;
   }

@@ -11,11 +11,6 @@
 
 namespace api::cli {
 
-engine::StreamTail TailOf(std::span<const engine::StreamTail> tails, engine::StreamId stream) {
-  const auto tail = std::ranges::find(tails, stream, &engine::StreamTail::stream);
-  return tail == tails.end() ? engine::StreamTail() : *tail;
-}
-
 absl::Status FollowedStore::Open() {
   store_.reset();
   if (flags_.data_dir.empty() && !flags_.database_url_file.empty()) {
@@ -76,34 +71,34 @@ absl::StatusOr<std::vector<engine::StreamTail>> FollowedStore::Tails() {
     }
     left_out_ = std::move(unknown);
     if (!has_new_stream) {
+      metadata_end_ = TailOf(tails, engine::kMetadataStream).position;
       return tails;
     }
   }
 }
 
-absl::StatusOr<std::vector<engine::Record>> FollowedStore::ReadPage(engine::StreamId stream,
-                                                                    engine::Position from) {
-  const auto never = engine::Deadline::Infinite();
-  ASSIGN_OR_RETURN(std::vector<engine::Record> page,
-                   journal().ReadStream(stream, from, kRowsAtOnce, never));
-  // A damaged flag is reported as such, so this looks only at sound rows.
-  const auto has_metadata = [](const engine::Record& row) {
-    return (row.flags & engine::kHasMetadata) != 0 && row.checksum == RowChecksum(row);
-  };
-  if (std::ranges::any_of(page, has_metadata)) {
-    ASSIGN_OR_RETURN(const auto tails, Tails());
-    RETURN_IF_ERROR(
-        AttachMetadata(journal(), TailOf(tails, engine::kMetadataStream).position, page, never));
-  }
+absl::Status FollowedStore::Annotate(std::span<engine::Record> page) {
+  RETURN_IF_ERROR(AttachMetadata(journal(), metadata_end_, page, engine::Deadline::Infinite()));
   ASSIGN_OR_RETURN(const bool are_keys, ArePersonKeys(backend(), page));
   if (are_keys) {
-    person_keys_.insert(stream);
+    person_keys_.insert(page.front().stream);
   }
-  return page;
+  return absl::OkStatus();
 }
 
 bool FollowedStore::IsPersonKey(const engine::Record& row) const {
   return person_keys_.contains(row.stream) && (row.flags & engine::kTombstone) == 0;
+}
+
+absl::StatusOr<const engine::Record*> FollowedWalk::Peek(engine::Deadline deadline) {
+  if (taken_ == page_.size()) {
+    ASSIGN_OR_RETURN(std::vector<engine::Record> page,
+                     Explained(stream_, NextPageOf(walk_, deadline)));
+    RETURN_IF_ERROR(store_->Annotate(page));
+    page_ = std::move(page);
+    taken_ = 0;
+  }
+  return page_.empty() ? nullptr : &page_[taken_];
 }
 
 }  // namespace api::cli

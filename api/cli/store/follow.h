@@ -7,6 +7,7 @@
 
 #include <absl/functional/function_ref.h>
 
+#include "api/cli/store/reading.h"
 #include "api/cli/store/storage.h"
 #include "api/cli/store/store_layout.h"
 
@@ -25,13 +26,13 @@ class FollowedStore {
   // Returns where all streams end. It opens the store again if that has a new one, so the catalogue
   // then has every stream with a record in that cut.
   absl::StatusOr<std::vector<engine::StreamTail>> Tails();
-  // Reads a page of a stream, with the metadata of a program's records. It may call Tails.
-  absl::StatusOr<std::vector<engine::Record>> ReadPage(engine::StreamId stream,
-                                                       engine::Position from);
-  // Whether a row of a page that ReadPage has returned is a person's key.
+  // Gives a program's records their metadata, and notes whether they are persons' keys. REQUIRES:
+  // they are checked rows of one stream, and lie within the last result of Tails.
+  absl::Status Annotate(std::span<engine::Record> page);
+  // Whether an annotated row is a person's key.
   bool IsPersonKey(const engine::Record& row) const;
 
-  // Do not keep these across a call of Tails or ReadPage.
+  // Do not keep these across a call of Tails.
   engine::Engine& backend() const { return *store_; }
   engine::Journal& journal() const { return store_->journal(); }
   const engine::Catalogue& catalogue() const { return journal().catalogue(); }
@@ -47,10 +48,26 @@ class FollowedStore {
   // server.
   std::set<engine::StreamId> left_out_;
   std::set<engine::StreamId> person_keys_;
+  engine::Position metadata_end_ = {};
 };
 
-// Returns the end of a stream that has no rows if `tails` lacks it.
-engine::StreamTail TailOf(std::span<const engine::StreamTail> tails, engine::StreamId stream);
+// A walk for MergeWalks whose rows are annotated, and whose failures are Explained. Do not keep it
+// across a call of Tails.
+class FollowedWalk {
+ public:
+  FollowedWalk(FollowedStore& store, engine::StreamSpec stream, engine::WalkOptions options)
+      : store_(&store), stream_(std::move(stream)), walk_(store.journal(), std::move(options)) {}
+
+  absl::StatusOr<const engine::Record*> Peek(engine::Deadline deadline);
+  const engine::Record& Take() { return page_[taken_++]; }
+
+ private:
+  FollowedStore* store_;
+  engine::StreamSpec stream_;
+  engine::StreamWalk walk_;
+  std::vector<engine::Record> page_;
+  std::size_t taken_ = 0;
+};
 
 // A reader that follows a store or a server looks again after this time.
 inline constexpr engine::Duration kFollowingPause = std::chrono::milliseconds(500);

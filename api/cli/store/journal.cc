@@ -16,7 +16,8 @@
 #include "api/cli/store/print.h"
 #include "api/cli/store/program_records.h"
 #include "api/cli/store/row_printer.h"
-#include "engine/backend/floor_proof.h"
+#include "engine/backend/load_checker.h"
+#include "engine/backend/row_damage.h"
 #include "engine/base/bytes.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/postgres.h"
@@ -31,128 +32,44 @@ using engine::Deadline;
 using engine::Record;
 using engine::StreamSpec;
 
-// What a scan has seen of one stream.
-struct Verified {
-  engine::StreamCursor cursor;
-  engine::Tx tx{};
-  std::uint64_t rows = 0;
-  std::optional<engine::FloorProof> floor;  // Of a stream that was compacted.
-  engine::Position floor_position{};
-  TableCheck table;  // Of a program's stream.
-};
-
-class Verifier {
+// Adds the checks of the records' content.
+class Verifier final : public engine::LoadChecker {
  public:
   // With `is_partial`, the store has streams that the catalogue lacks.
   explicit Verifier(const engine::Catalogue& catalogue, bool is_partial = false)
-      : catalogue_(catalogue), layout_(StoreLayout::Of(catalogue)), is_partial_(is_partial) {
-    for (const StreamSpec& spec : catalogue) {
-      streams_[spec.id].cursor.stream = spec.id;
-    }
+      : LoadChecker(nullptr), layout_(StoreLayout::Of(catalogue)), is_partial_(is_partial) {}
+
+  absl::Status Finish() const override {
+    RETURN_IF_ERROR(CheckFloors());
+    RETURN_IF_ERROR(audit_start_.Check());
+    return is_partial_ ? absl::OkStatus() : LoadChecker::Finish();
   }
 
-  // Where the streams end, and their floors, in the cut that is verified.
-  absl::Status TakeTails(std::span<const engine::StreamTail> tails) {
-    for (const engine::StreamTail& tail : tails) {
-      if (tail.floor.position != engine::Position::kBeforeFirst) {
-        streams_[tail.stream].floor.emplace(tail.floor);
-        streams_[tail.stream].floor_position = tail.floor.position;
-      }
-    }
-    return absl::OkStatus();
-  }
-
-  absl::Status Take(std::span<const Record> rows) {
-    for (const Record& row : rows) {
-      RETURN_IF_ERROR(TakeRow(row));
-    }
-    return absl::OkStatus();
-  }
-
-  absl::Status CheckFloors() const {
-    for (const auto& [id, seen] : streams_) {
-      if (seen.floor.has_value() && !seen.floor->complete()) {
-        return absl::DataLossError(
-            absl::StrFormat("stream %s: the row at the floor is missing", NameOf(catalogue_, id)));
-      }
-    }
-    return audit_start_.Check();
-  }
-
-  // Every transaction has a row somewhere: a number without one was lost, unless compaction took
-  // its rows.
-  absl::Status CheckTransactions() const {
-    for (std::size_t tx = Raw(compacted_) + 1; tx < transactions_.size(); ++tx) {
-      if (!transactions_[tx]) {
-        return absl::DataLossError(absl::StrFormat("transaction %d is missing", tx));
-      }
-    }
-    return absl::OkStatus();
-  }
-
-  const std::map<engine::StreamId, Verified>& streams() const { return streams_; }
   bool is_partial() const { return is_partial_; }
-  std::size_t transactions() const {
-    if (is_partial_) {
-      return static_cast<std::size_t>(std::count(transactions_.begin(), transactions_.end(), true));
-    }
-    return transactions_.empty() ? 0 : transactions_.size() - 1;
-  }
+  std::uint64_t transactions() const { return is_partial_ ? CountTransactions() : Raw(last_tx()); }
 
  private:
-  // Returns an empty text if the row has none.
-  std::string FaultOfContent(const Record& row, Verified& seen) const {
-    const absl::Status decoded = layout_.is_program
-                                     ? PayloadMember(layout_, row).status()
-                                     : schemas::RecordJson(row.stream, row.payload).status();
-    if (!decoded.ok()) {
-      return engine::MessageOf(decoded);
+  absl::Status Inspect(const Record& row) override {
+    RETURN_IF_ERROR(layout_.is_program ? PayloadMember(layout_, row).status()
+                                       : schemas::RecordJson(row.stream, row.payload).status());
+    const engine::Position floor = floor_of(row.stream).position;
+    if (const std::string fault =
+            layout_.is_program ? table_checks_[row.stream].Take(row, floor) : "";
+        !fault.empty()) {
+      return absl::DataLossError(fault);
     }
-    return layout_.is_program ? seen.table.Take(row, seen.floor_position) : "";
-  }
-
-  absl::Status TakeRow(const Record& row) {
-    Verified& seen = streams_[row.stream];
-    const std::string& name = NameOf(catalogue_, row.stream);
-    const bool sparse = seen.floor.has_value() && seen.floor->Covers(row.position);
-    if (!sparse && row.position != Next(seen.cursor.position)) {
-      return Damaged(row, name, absl::StrFormat("follows %d", Raw(seen.cursor.position)));
-    }
-    RETURN_IF_ERROR(CheckRow(row, name));
-    if (sparse) {
-      RETURN_IF_ERROR(seen.floor->Take(row, seen.cursor));
-      compacted_ = std::max(compacted_, row.tx);
-    } else if (row.digest != ChainDigest(seen.cursor.digest, row)) {
-      return Damaged(row, name, "the digest does not continue the rows before");
-    }
-    if (row.tx < seen.tx) {
-      return Damaged(row, name, "the transaction number decreases");
-    }
-    if (const std::string fault = FaultOfContent(row, seen); !fault.empty()) {
-      return Damaged(row, name, fault);
-    }
-    if (row.stream == layout_.audit && seen.floor && !audit_start_.cut()) {
+    if (row.stream == layout_.audit && floor != engine::Position::kBeforeFirst &&
+        !audit_start_.cut()) {
       ASSIGN_OR_RETURN(const auto entry, engine::DecodeAuditEntry(row.payload.view()));
       audit_start_.Take(entry);
     }
-    seen.cursor.position = row.position;
-    seen.cursor.digest = row.digest;
-    seen.tx = row.tx;
-    ++seen.rows;
-    if (transactions_.size() <= Raw(row.tx)) {
-      transactions_.resize(Raw(row.tx) + 1, false);
-    }
-    transactions_[Raw(row.tx)] = true;
     return absl::OkStatus();
   }
 
-  const engine::Catalogue& catalogue_;
   const StoreLayout layout_;
   const bool is_partial_;
-  std::map<engine::StreamId, Verified> streams_;
-  std::vector<bool> transactions_;
+  std::map<engine::StreamId, TableCheck> table_checks_;
   projections::AuditStart audit_start_;
-  engine::Tx compacted_{};  // The newest one at or below a floor.
 };
 
 absl::Status VerifyWith(Verifier& verifier, engine::Journal& journal) {
@@ -160,30 +77,35 @@ absl::Status VerifyWith(Verifier& verifier, engine::Journal& journal) {
   std::uint64_t done = 0;
   const auto take = [&](std::span<const Record> rows) {
     progress.Show(done += rows.size());
-    return verifier.Take(rows);
+    return verifier.AddRecords(rows);
   };
-  const engine::ScanOptions options{.after = FromTheStart(journal.catalogue()),
-                                    .on_tails = [&](std::span<const engine::StreamTail> tails) {
-                                      return verifier.TakeTails(tails);
-                                    }};
-  RETURN_IF_ERROR(journal.Scan(options, take, Deadline::Infinite()));
-  RETURN_IF_ERROR(verifier.CheckFloors());
+  const auto take_floors = [&](std::span<const engine::StreamTail> tails) {
+    for (const engine::StreamTail& tail : tails) {
+      RETURN_IF_ERROR(verifier.SetFloor(tail.stream, tail.floor));
+    }
+    return absl::OkStatus();
+  };
+  const absl::Status scanned =
+      journal.Scan({.after = FromTheStart(journal.catalogue()), .on_tails = take_floors}, take,
+                   Deadline::Infinite());
+  RETURN_IF_ERROR(
+      engine::WithStreamName(journal.catalogue(), scanned.ok() ? verifier.Finish() : scanned));
   progress.Clear();
-  if (verifier.is_partial()) {
-    return absl::OkStatus();  // The other checks need all streams.
-  }
-  RETURN_IF_ERROR(verifier.CheckTransactions());
+  // The audit's entries cover records of all streams.
   const StoreLayout layout = StoreLayout::Of(journal.catalogue());
-  return layout.is_program && layout.audit != engine::StreamId::kInvalid ? VerifyAuditChain(journal)
-                                                                         : absl::OkStatus();
+  return layout.is_program && layout.audit != engine::StreamId::kInvalid && !verifier.is_partial()
+             ? VerifyAuditChain(journal)
+             : absl::OkStatus();
 }
 
-void PrintVerified(const Verifier& verifier, const engine::Catalogue& catalogue, Format format,
+void PrintVerified(const Verifier& verifier, engine::Catalogue catalogue, Format format,
                    std::ostream& out) {
+  std::ranges::sort(catalogue, {}, &StreamSpec::id);
   if (format == Format::kText) {
-    for (const auto& [id, seen] : verifier.streams()) {
-      out << absl::StrFormat("%-24s %10d rows  digest %s  ok\n", NameOf(catalogue, id), seen.rows,
-                             engine::ToHex(Raw(seen.cursor.digest)));
+    for (const StreamSpec& spec : catalogue) {
+      out << absl::StrFormat("%-24s %10d rows  digest %s  ok\n", spec.name,
+                             verifier.rows_of(spec.id),
+                             engine::ToHex(Raw(verifier.end_of(spec.id).digest)));
     }
     out << absl::StrFormat("%s verified: %d transactions\n",
                            verifier.is_partial() ? "the role's streams" : "journal",
@@ -194,10 +116,10 @@ void PrintVerified(const Verifier& verifier, const engine::Catalogue& catalogue,
       absl::StrFormat("{\"verified\":true,%s\"transactions\":%d,\"streams\":[",
                       verifier.is_partial() ? "\"partial\":true," : "", verifier.transactions());
   const char* separator = "";
-  for (const auto& [id, seen] : verifier.streams()) {
-    document +=
-        absl::StrFormat("%s{\"name\":\"%s\",\"rows\":%d,\"digest\":\"%s\"}", separator,
-                        NameOf(catalogue, id), seen.rows, engine::ToHex(Raw(seen.cursor.digest)));
+  for (const StreamSpec& spec : catalogue) {
+    document += absl::StrFormat("%s{\"name\":\"%s\",\"rows\":%d,\"digest\":\"%s\"}", separator,
+                                spec.name, verifier.rows_of(spec.id),
+                                engine::ToHex(Raw(verifier.end_of(spec.id).digest)));
     separator = ",";
   }
   out << document << "]}\n";

@@ -1,6 +1,7 @@
 #include "api/cli/store/mirror_repair.h"
 
-#include "api/cli/store/print.h"
+#include <algorithm>
+
 #include "engine/base/status_macros.h"
 
 namespace api::cli {
@@ -10,12 +11,6 @@ absl::Status MirrorRepair::GoBackTo(engine::Checkpoint place) {
   return tables_.RemoveAfter(spec_.name, place.position());
 }
 
-absl::StatusOr<engine::Record> MirrorRepair::FirstInJournalFrom(engine::Position position) {
-  ASSIGN_OR_RETURN(const auto rows, store_.journal().ReadStream(spec_.id, position, 1,
-                                                                engine::Deadline::Infinite()));
-  return rows.empty() ? engine::Record() : rows.front();
-}
-
 absl::StatusOr<engine::Checkpoint> MirrorRepair::SharedPlace(engine::Floor floor) {
   const engine::Checkpoint after = mirrored_.after;
   // Only a person removes the row at the mirror's place, and only a restore lowers a floor.
@@ -23,65 +18,62 @@ absl::StatusOr<engine::Checkpoint> MirrorRepair::SharedPlace(engine::Floor floor
   if (!has_row || floor.position < mirrored_.floor.position) {
     return engine::Checkpoint();
   }
-  ASSIGN_OR_RETURN(const engine::Record found, FirstInJournalFrom(after.position()));
-  if (engine::Checkpoint::After(found) == after) {
+  const absl::StatusOr<bool> is_stored = HasCursor(
+      store_.journal(), {spec_.id, after.position(), after.digest()}, engine::Deadline::Infinite());
+  const bool is_in_gap = absl::IsOutOfRange(is_stored.status());
+  RETURN_IF_ERROR(is_in_gap ? absl::OkStatus() : is_stored.status());
+  if (is_stored.value_or(false)) {
     return after;
   }
   ASSIGN_OR_RETURN(const auto tails, store_.Tails());
-  floor = TailOf(tails, spec_.id).floor;
-  if (floor == engine::Floor()) {
-    return SearchSharedPlace();
+  const engine::StreamTail tail = TailOf(tails, spec_.id);
+  if (tail.floor == engine::Floor()) {
+    return SearchSharedPlace(std::min(tail.position, after.position()));
   }
-  // Compaction may have removed that row. The next one shows whether the history is the same, and
-  // without that one the floor will.
-  const bool is_in_gap = after.position() < found.position && found.position <= floor.position &&
-                         (found.position != Next(after.position()) ||
-                          found.digest == ChainDigest(after.digest(), found));
-  return is_in_gap && floor != mirrored_.floor ? after : engine::Checkpoint();
+  // If compaction has left no row that shows whether the history is the same, the floor will.
+  return is_in_gap && tail.floor != mirrored_.floor ? after : engine::Checkpoint();
 }
 
 // REQUIRES: the stream has no gaps.
-absl::StatusOr<engine::Checkpoint> MirrorRepair::SearchSharedPlace() {
-  engine::Checkpoint shared;
-  for (std::uint64_t lost = Raw(mirrored_.after.position()); Raw(shared.position()) + 1 < lost;) {
-    const engine::Position middle{(Raw(shared.position()) + lost) / 2};
-    ASSIGN_OR_RETURN(const engine::Record row, FirstInJournalFrom(middle));
-    const engine::Checkpoint place = engine::Checkpoint::After(row);
-    ASSIGN_OR_RETURN(const bool is_shared,
-                     place.position() == middle ? tables_.HasRowAt(spec_.name, place) : false);
-    shared = is_shared ? place : shared;
-    lost = is_shared ? lost : Raw(middle);
-  }
-  return shared;
+absl::StatusOr<engine::Checkpoint> MirrorRepair::SearchSharedPlace(engine::Position end) {
+  absl::Status asked;
+  const auto is_mirrored = [&](const engine::Record& row) {
+    const absl::StatusOr<bool> has_row =
+        tables_.HasRowAt(spec_.name, engine::Checkpoint::After(row));
+    asked.Update(has_row.status());
+    return has_row.value_or(false);
+  };
+  ASSIGN_OR_RETURN(const std::optional<engine::Record> shared,
+                   FindLastRow(store_.journal(), spec_.id, {engine::Position{1}, end},
+                               engine::Deadline::Infinite(), is_mirrored));
+  RETURN_IF_ERROR(asked);
+  return shared ? engine::Checkpoint::After(*shared) : engine::Checkpoint();
 }
 
 absl::Status MirrorRepair::RemoveLostRows(const engine::Floor& floor) {
   if (mirrored_.after == engine::Checkpoint()) {
     return absl::OkStatus();
   }
-  ASSIGN_OR_RETURN(const engine::Checkpoint shared, SharedPlace(floor));
+  ASSIGN_OR_RETURN(const engine::Checkpoint shared, Explained(spec_, SharedPlace(floor)));
   return shared == mirrored_.after ? absl::OkStatus() : GoBackTo(shared);
 }
 
 // Returns false if the mirror lacks a row of the journal. The row at the floor stays even if the
 // journal has lost it meanwhile, because it may be the one at the mirror's place.
 absl::StatusOr<bool> MirrorRepair::Sweep(engine::Position floor) {
-  for (engine::Position done = {};;) {
-    ASSIGN_OR_RETURN(std::vector<engine::Record> page,
-                     store_.journal().ReadStream(spec_.id, Next(done), kRowsAtOnce,
-                                                 engine::Deadline::Infinite()));
-    std::erase_if(page, [floor](const engine::Record& row) { return row.position > floor; });
+  engine::StreamWalk walk(store_.journal(),
+                          {.stream = spec_.id, .last = {floor}, .passes_gap = engine::AnyGap});
+  while (true) {
+    const engine::Position done = walk.cursor().position;
+    ASSIGN_OR_RETURN(const std::vector<engine::Record> page,
+                     Explained(spec_, NextPageOf(walk, engine::Deadline::Infinite())));
     if (page.empty()) {
       return true;
-    }
-    for (const engine::Record& row : page) {
-      RETURN_IF_ERROR(CheckRow(row, spec_.name));
     }
     ASSIGN_OR_RETURN(const bool has_all, tables_.KeepOnly(spec_.name, done, page));
     if (!has_all) {
       return false;
     }
-    done = page.back().position;
   }
 }
 

@@ -28,10 +28,8 @@ class MirrorRepair {
   absl::StatusOr<bool> RemoveCompactedRows(const engine::Floor& floor, bool& may_sweep);
 
  private:
-  // Returns a record with the position 0 if there is none.
-  absl::StatusOr<engine::Record> FirstInJournalFrom(engine::Position position);
   absl::StatusOr<engine::Checkpoint> SharedPlace(engine::Floor floor);
-  absl::StatusOr<engine::Checkpoint> SearchSharedPlace();
+  absl::StatusOr<engine::Checkpoint> SearchSharedPlace(engine::Position end);
   absl::StatusOr<bool> Sweep(engine::Position floor);
   absl::Status GoBackTo(engine::Checkpoint place);
 

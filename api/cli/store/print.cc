@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include <absl/strings/str_format.h>
-
 #include "engine/base/check.h"
 
 namespace api::cli {
@@ -29,18 +27,6 @@ engine::Cursors FromTheStart(const engine::Catalogue& catalogue) {
     cursors.push_back({spec.id, {}, {}});
   }
   return cursors;
-}
-
-absl::Status Damaged(const engine::Record& row, const std::string& stream, std::string_view what) {
-  return absl::DataLossError(
-      absl::StrFormat("stream %s position %d: %s", stream, Raw(row.position), what));
-}
-
-absl::Status CheckRow(const engine::Record& row, const std::string& stream) {
-  if (row.checksum != engine::RowChecksum(row)) {
-    return Damaged(row, stream, "the checksum does not match the row");
-  }
-  return absl::OkStatus();
 }
 
 }  // namespace api::cli

@@ -1,9 +1,8 @@
-// Small things that several storage commands need: names of streams, messages, one row's check.
+// Small things that several storage commands need: names of streams, and cursors.
 
 #pragma once
 
 #include <string>
-#include <string_view>
 
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
@@ -21,11 +20,5 @@ absl::StatusOr<engine::StreamSpec> FindStream(const engine::Catalogue& catalogue
                                               const std::string& name);
 
 engine::Cursors FromTheStart(const engine::Catalogue& catalogue);
-
-// kDataLoss, naming stream and position.
-absl::Status Damaged(const engine::Record& row, const std::string& stream, std::string_view what);
-
-// Whether the row's checksum fits it.
-absl::Status CheckRow(const engine::Record& row, const std::string& stream);
 
 }  // namespace api::cli

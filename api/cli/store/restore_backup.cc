@@ -13,6 +13,7 @@
 #include "api/common/json_path.h"
 #include "api/control/recovery/orders.h"
 #include "api/replica/store_identity.h"
+#include "engine/backend/reader.h"
 #include "engine/backend/stream_name.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -65,15 +66,19 @@ absl::StatusOr<bool> SharesRecord(const engine::file::BackupRows& backup, engine
     }
     ASSIGN_OR_RETURN(auto theirs, backup.read(tail, engine::Position{1}));
     while (!theirs.empty()) {
-      ASSIGN_OR_RETURN(const auto ours, journal.ReadStream(tail.stream, theirs[0].position, 1,
-                                                           engine::Deadline::Infinite()));
-      if (!ours.empty() && ours[0].digest == theirs[0].digest && ours[0].at == theirs[0].at) {
+      const absl::StatusOr<engine::Record> ours =
+          ReadRowFrom(journal, tail.stream, theirs[0].position, engine::Deadline::Infinite());
+      if (engine::IsHistoryChanged(ours.status())) {
+        break;  // The store's stream ends before that row.
+      }
+      RETURN_IF_ERROR(ours.status());
+      if (ours->digest == theirs[0].digest && ours->at == theirs[0].at) {
         return true;
       }
-      if (ours.empty() || ours[0].position == theirs[0].position) {
+      if (ours->position == theirs[0].position) {
         break;
       }
-      ASSIGN_OR_RETURN(theirs, backup.read(tail, ours[0].position));
+      ASSIGN_OR_RETURN(theirs, backup.read(tail, ours->position));
     }
   }
   return false;

@@ -4,6 +4,7 @@
 
 #include "api/cli/store/print.h"
 #include "api/cli/store/program_records.h"
+#include "engine/backend/row_damage.h"
 #include "engine/base/json/text.h"
 #include "engine/base/status_macros.h"
 #include "engine/store/own_streams.h"
@@ -76,7 +77,8 @@ absl::StatusOr<std::string> RowPrinter::Line(const FollowedStore& store,
   }
   absl::StatusOr<std::string> members = PayloadMember(store.layout(), row);
   if (!members.ok()) {
-    return Damaged(row, stream, engine::MessageOf(members.status()));
+    return engine::WithStreamName(store.catalogue(),
+                                  engine::Damage(row, engine::MessageOf(members.status())));
   }
   const std::string type = TypeOf(stream);
   if (type.empty() || (row.flags & engine::kTombstone) != 0) {

@@ -22,9 +22,9 @@ class RowPrinter {
   // wrong, or if the store is the server's, and with kNotFound for a missing file or stream.
   static absl::StatusOr<RowPrinter> Make(const CatFlags& flags, const engine::Catalogue& catalogue);
 
-  // Takes a row of store.ReadPage. Fails with kDataLoss if a record of the server or of the library
-  // does not decode. If the schema cannot show all of a record, the line has its bytes and the
-  // member `error`.
+  // Takes a row that `store` has annotated. Fails with kDataLoss if a record of the server or of
+  // the library does not decode. If the schema cannot show all of a record, the line has its bytes
+  // and the member `error`.
   absl::StatusOr<std::string> Line(const FollowedStore& store, const engine::Record& row);
   // Fails with kAborted if there was such a line.
   absl::Status CheckAllFitted() const;

@@ -14,13 +14,14 @@
 #include "api/cli/core/terminal.h"
 #include "api/cli/store/commands.h"
 #include "api/cli/store/inheritance.h"
-#include "api/cli/store/print.h"
 #include "api/cli/store/store_layout.h"
 #include "api/common/json_path.h"
 #include "api/control/recovery/orders.h"
 #include "api/dispatch/commit.h"
 #include "api/replica/cursor_key.h"
 #include "api/replica/store.h"
+#include "engine/backend/reader.h"
+#include "engine/backend/row_damage.h"
 #include "engine/base/await.h"
 #include "engine/base/guard.h"
 #include "engine/base/log_sink.h"
@@ -261,13 +262,10 @@ absl::StatusOr<engine::Branch> ReadNewestBranch(engine::Journal& journal) {
   if (tail == tails.end() || tail->position == engine::Position::kBeforeFirst) {
     return engine::Branch();
   }
-  ASSIGN_OR_RETURN(const auto rows,
-                   journal.ReadStream(tail->stream, tail->position, 1, StoreCallDeadline()));
-  if (rows.empty()) {
-    return absl::UnavailableError("the store's history changed while it was read");
-  }
-  RETURN_IF_ERROR(CheckRow(rows.front(), NameOf(journal.catalogue(), lineage.stream)));
-  return lineage.decode(rows.front().payload);
+  const absl::StatusOr<engine::Record> row = engine::UnavailableIfHistoryChanged(
+      ReadRowFrom(journal, tail->stream, tail->position, StoreCallDeadline()));
+  RETURN_IF_ERROR(engine::WithStreamName(journal.catalogue(), row.status()));
+  return lineage.decode(row->payload);
 }
 
 void AddStoreCommands(Command& halo) {

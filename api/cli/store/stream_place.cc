@@ -6,8 +6,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/core/terminal.h"
-#include "api/cli/store/follow.h"
-#include "engine/backend/journal.h"
+#include "api/cli/store/print.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 
@@ -44,54 +43,56 @@ absl::Status RecordRange::CheckBeginsBy(engine::Position end) const {
       first, Raw(end)));
 }
 
-engine::Checkpoint EndOfStream(std::span<const engine::StreamTail> tails, engine::StreamId stream) {
-  const engine::StreamTail tail = TailOf(tails, stream);
-  return {tail.position, tail.digest};
-}
+StreamPlace::StreamPlace(std::string stream, const RecordRange& range)
+    : stream_(std::move(stream)),
+      range_(range),
+      after_(range.after ? BoundAt(*range.after)
+                         : engine::WalkBound{engine::Position{range.first - 1}}) {}
 
 absl::Status StreamPlace::TakeEnd(engine::Checkpoint end) {
-  if (!is_past() && known_.has_value() && end.position() <= known_->position() && end != *known_) {
-    return HistoryChanged();
-  }
-  if (end.position() < next()) {
-    known_ = end;
-  }
   end_ = end.position();
-  return absl::OkStatus();
+  if (end_ == after_.position && !after_.digest) {
+    after_ = BoundAt(end);
+  }
+  const bool is_lost = after_.digest && end_ <= after_.position &&
+                       end != engine::Checkpoint(after_.position, *after_.digest);
+  return is_lost && !is_past() ? LostRecordsError(stream_) : absl::OkStatus();
 }
 
-absl::Status StreamPlace::TakePage(std::span<const engine::Record> rows,
-                                   absl::FunctionRef<absl::Status(const engine::Record&)> use) {
-  // A page is of one history, so its first row shows whether that is still the same.
-  if (rows.empty() || (known_.has_value() && rows[0].position == Next(known_->position()) &&
-                       rows[0].digest != ChainDigest(known_->digest(), rows[0]))) {
-    return HistoryChanged();
+absl::StatusOr<std::vector<engine::Record>> StreamPlace::ReadPage(engine::Journal& journal) {
+  ASSIGN_OR_RETURN(const engine::StreamSpec spec, FindStream(journal.catalogue(), stream_));
+  const engine::WalkBound last{std::min(end_, engine::Position{range_.last.value_or(Raw(end_))})};
+  engine::StreamWalk walk(journal, {.stream = spec.id,
+                                    .after = after_,
+                                    .last = last,
+                                    .passes_gap = range_.after ? nullptr : engine::AnyGap});
+  absl::StatusOr<std::vector<engine::Record>> page = NextPageOf(walk, engine::Deadline::Infinite());
+  if (!page.ok()) {
+    return absl::IsOutOfRange(page.status()) ? CompactedError() : Explained(spec, page.status());
   }
-  for (const engine::Record& row : rows) {
-    if (row.position < next()) {
-      return absl::DataLossError("the records of " + Printable(stream_) + " are out of order");
-    }
-    if (range_.after.has_value() && !is_past() && row.position != next()) {
-      return absl::OutOfRangeError(absl::StrFormat(
-          "compaction has removed record %d of %s; --from %d reads the records that remain", next_,
-          Printable(stream_), next_));
-    }
-    next_ = Raw(row.position);
-    if (is_past()) {
-      break;
-    }
-    RETURN_IF_ERROR(use(row));
-    known_ = engine::Checkpoint::After(row);
-    ++next_;
-  }
-  return absl::OkStatus();
+  // Without a row, compaction has removed the rest.
+  after_ = page->empty() ? last : BoundAt(engine::Checkpoint::After(page->back()));
+  return page;
 }
 
-absl::Status StreamPlace::HistoryChanged() const {
-  return absl::AbortedError(absl::StrFormat(
-      "history changed: stream %s has lost records, as after a restore%s", Printable(stream_),
-      known_.has_value() ? ", or the checkpoint " + known_->ToString() + " is of another stream"
-                         : ""));
+absl::StatusOr<bool> StreamPlace::TakeServed(const engine::Record& row) {
+  if (row.position < next()) {
+    return absl::DataLossError("the records of " + Printable(stream_) + " are out of order");
+  }
+  if (row.position != next() && range_.after) {
+    return CompactedError();
+  }
+  if (row.position == next() && after_.digest && row.digest != ChainDigest(*after_.digest, row)) {
+    return LostRecordsError(stream_);
+  }
+  after_ = BoundAt(engine::Checkpoint::After(row));
+  return Raw(row.position) <= range_.last.value_or(Raw(row.position));
+}
+
+absl::Status StreamPlace::CompactedError() const {
+  return absl::OutOfRangeError(absl::StrFormat(
+      "compaction has removed record %d of %s; --from %d reads the records that remain",
+      Raw(next()), Printable(stream_), Raw(next())));
 }
 
 }  // namespace api::cli

@@ -1,17 +1,14 @@
-// Keeps the place of `halo journal cat`, `tail` or `export` in one stream, and notices if the
-// stream's history changes under it. One thread.
+// Keeps the place of `halo journal cat`, `tail` or `export` in one stream. One thread.
 
 #pragma once
 
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 
-#include <absl/functional/function_ref.h>
 #include <absl/status/statusor.h>
 
-#include "engine/checkpoint.h"
+#include "api/cli/store/reading.h"
 
 namespace api::cli {
 
@@ -31,35 +28,32 @@ struct RecordRange {
   std::optional<engine::Checkpoint> after = {};
 };
 
-// Returns the place before the first record if `tails` lacks the stream.
-engine::Checkpoint EndOfStream(std::span<const engine::StreamTail> tails, engine::StreamId stream);
-
-// Tell it where the stream ends, and then pass it the page at next() for as long as has_more().
-// Both calls fail with kAborted and "history changed" if the store has lost the place.
+// Tell it where the stream ends, and then fetch pages for as long as has_more(). Its calls fail
+// with LostRecordsError if the store has lost the place. If the range began at a checkpoint, a gap
+// fails with kOutOfRange.
 class StreamPlace {
  public:
-  StreamPlace(std::string stream, const RecordRange& range)
-      : stream_(std::move(stream)), range_(range), next_(range.first), known_(range.after) {}
+  StreamPlace(std::string stream, const RecordRange& range);
 
   absl::Status TakeEnd(engine::Checkpoint end);
 
-  // Passes the rows of the range to `use`, and returns its error. It looks only at their positions,
-  // checksums and digests. If the range began at a checkpoint, a gap fails with kOutOfRange.
-  absl::Status TakePage(std::span<const engine::Record> rows,
-                        absl::FunctionRef<absl::Status(const engine::Record&)> use);
+  // Reads the next checked rows of the range, and moves past them. There may be none. Blocks.
+  absl::StatusOr<std::vector<engine::Record>> ReadPage(engine::Journal& journal);
+  // Moves past a row that a server has read from next() on, and returns whether it is in the range.
+  // The server has checked it, so this needs only its position, checksum and digest.
+  absl::StatusOr<bool> TakeServed(const engine::Record& row);
 
   const std::string& stream() const { return stream_; }
-  engine::Position next() const { return engine::Position{next_}; }
-  bool is_past() const { return range_.last.has_value() && next_ > *range_.last; }
+  engine::Position next() const { return Next(after_.position); }
+  bool is_past() const { return range_.last.has_value() && Raw(next()) > *range_.last; }
   bool has_more() const { return !is_past() && next() <= end_; }
 
  private:
-  absl::Status HistoryChanged() const;
+  absl::Status CompactedError() const;
 
   std::string stream_;
   RecordRange range_;
-  std::uint64_t next_;
-  std::optional<engine::Checkpoint> known_;  // The newest place before `next_` with a known digest.
+  engine::WalkBound after_;
   engine::Position end_ = engine::Position::kBeforeFirst;
 };
 

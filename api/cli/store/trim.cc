@@ -1,6 +1,5 @@
 // `halo journal export` and `trim`.
 
-#include <algorithm>
 #include <filesystem>
 #include <string>
 #include <utility>
@@ -105,15 +104,13 @@ absl::StatusOr<std::uint64_t> Export(engine::Engine& store, const engine::Stream
   std::uint64_t count = 0;
   Progress progress("exporting records:", 0);
   while (place.has_more()) {
-    ASSIGN_OR_RETURN(const std::vector<Record> rows,
-                     journal.ReadStream(spec.id, place.next(), kRowsAtOnce, Deadline::Infinite()));
+    ASSIGN_OR_RETURN(const std::vector<Record> rows, place.ReadPage(journal));
     ASSIGN_OR_RETURN(const bool are_keys, ArePersonKeys(store, rows));
     std::string lines;
-    RETURN_IF_ERROR(place.TakePage(rows, [&](const Record& row) {
+    for (const Record& row : rows) {
       lines += ExportLine(row, spec.name, are_keys);
-      ++count;
-      return CheckRow(row, spec.name);
-    }));
+    }
+    count += rows.size();
     RETURN_IF_ERROR(file.Append(lines));
     progress.Show(count);
   }
@@ -129,25 +126,18 @@ absl::StatusOr<Position> LastOlderThan(engine::Journal& journal, const engine::S
     ASSIGN_OR_RETURN(const auto transaction, journal.Begin(Deadline::After(kPatience)));
     ASSIGN_OR_RETURN(state, transaction->Read({}));
   }
-  const auto tail = std::ranges::find(state.tails, spec.id, &engine::StreamTail::stream);
+  const engine::StreamTail tail = TailOf(state.tails, spec.id);
   const engine::Timestamp before{
       state.clock.value_or(state.now).micros -
       std::chrono::duration_cast<std::chrono::microseconds>(age).count()};
-  Position found = tail->floor.position;
-  while (Next(found) < tail->position) {
-    ASSIGN_OR_RETURN(const std::vector<Record> rows,
-                     journal.ReadStream(spec.id, Next(found), kRowsAtOnce, Deadline::Infinite()));
-    for (const Record& row : rows) {
-      if (row.at > before || row.position >= tail->position) {
-        return found;
-      }
-      found = row.position;
-    }
-    if (rows.empty()) {
-      break;
-    }
-  }
-  return found;
+  const auto is_old = [&](const Record& row) {
+    return row.at <= before && row.position < tail.position;
+  };
+  ASSIGN_OR_RETURN(
+      const std::optional<Record> last,
+      Explained(spec, FindLastRow(journal, spec.id, {Next(tail.floor.position), tail.position},
+                                  Deadline::Infinite(), is_old)));
+  return last ? last->position : tail.floor.position;
 }
 
 }  // namespace

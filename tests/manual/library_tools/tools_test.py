@@ -178,11 +178,16 @@ class WrongStoreTest(StoreCase):
                 self.assertRegex(done.stdout + done.stderr, r"position 2\b|records orders:1-2")
             self.assert_fails("docs/library/tools.md", "halo", "doctor", *store.flags)
 
-    def test_verify_finds_a_missing_row_above_and_below_the_floor(self):
+    def test_tools_find_a_missing_row_above_and_below_the_floor(self):
         for name, row in ("above", "101 and position = 2"), ("below", "102 and position = 4"):
             for store in self.filled_stores(name):
                 store.sql(f"delete from halo_journal where stream_id = {row}")
                 self.assert_fails("position", "halo", "journal", "verify", *store.flags)
+                # Only compaction's gaps may be passed.
+                exported = ["export", "--stream=orders", "--file", self.folder / "export"]
+                for command in [["cat"], ["cat", "--in-order"], exported] * (name == "above"):
+                    self.assert_fails("stream orders position 2", "halo", "journal", *command,
+                                      *store.flags)
 
     def test_verify_finds_wrong_rows_whose_checksums_are_right(self):
         sound = Directory(self.folder / "sound")
