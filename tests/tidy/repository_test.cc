@@ -44,6 +44,7 @@ INSTANTIATE_TEST_SUITE_P(
         Rule{"ApiLayers", CheckApiLayers}, Rule{"ApiBuildFiles", CheckApiBuildFiles},
         Rule{"SqlStaysInBackends", CheckSqlStaysInBackends},
         Rule{"JournalIsReadThroughMarks", CheckJournalIsReadThroughMarks},
+        Rule{"RowsComeFromTheReader", CheckRowsComeFromTheReader},
         Rule{"HttpLibraryStaysInTransport", CheckHttpLibraryStaysInTransport},
         Rule{"BannedCalls", CheckBannedCalls},
         Rule{"LoopsOutliveTheirRange", CheckLoopsOutliveTheirRange},

@@ -29,6 +29,9 @@ Violations CheckSqlStaysInBackends(const SourceTree& tree);
 // The journal's table has placed rows that a crash can still remove, so SQL in engine/postgres
 // reads halo_readable() instead.
 Violations CheckJournalIsReadThroughMarks(const SourceTree& tree);
+// Only SQLite verifies the rows that a backend returns, so all other code reads them through
+// engine/backend/reader.h.
+Violations CheckRowsComeFromTheReader(const SourceTree& tree);
 // Boost.Asio and Boost.Beast stay in the transport: its coroutines hold the one compiler fault
 // that cannot be seen in review. The library's headers for them, and its examples, are exempt.
 Violations CheckHttpLibraryStaysInTransport(const SourceTree& tree);

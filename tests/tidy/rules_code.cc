@@ -179,7 +179,33 @@ bool NamesTheBareJournal(const SourceFile& file, std::string text) {
          text.find("@JOURNAL@") != std::string::npos;
 }
 
+bool MayReadRawRows(const SourceFile& file) {
+  return file.IsUnder("engine/backend") || file.IsUnder("engine/memory") ||
+         file.IsUnder("engine/sqlite") || file.IsUnder("engine/postgres") || file.IsUnder("tests");
+}
+
+// A SnapshotReader has a ReadStream too, and its variables are named `reader`.
+bool ReadsRawRows(const SourceFile& file, std::string_view line) {
+  const auto has = [line](std::string_view word) { return FindWord(line, word) != line.npos; };
+  const bool is_of_snapshot =
+      has("reader.ReadStream") || file.path.starts_with("engine/startup/snapshot_format.");
+  return has("ReadKeyHistory") || (has("ReadStream") && !is_of_snapshot);
+}
+
 }  // namespace
+
+Violations CheckRowsComeFromTheReader(const SourceTree& tree) {
+  Violations violations;
+  for (const SourceFile& file : tree.files) {
+    for (std::size_t i = 0; !MayReadRawRows(file) && i < file.code.size(); ++i) {
+      if (ReadsRawRows(file, file.code[i])) {
+        violations.push_back(
+            absl::StrFormat("%s:%d: read rows through engine/backend/reader.h", file.path, i + 1));
+      }
+    }
+  }
+  return violations;
+}
 
 Violations CheckJournalIsReadThroughMarks(const SourceTree& tree) {
   Violations violations;

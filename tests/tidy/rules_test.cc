@@ -48,6 +48,21 @@ TEST(BareJournalTest, IsNamedOnlyWhereTheListAllows) {
   EXPECT_THAT(check("sqlite/a.cc", "select * from halo_journal"), IsEmpty());
 }
 
+TEST(RawReadsTest, StayInTheBackendsAndTheReader) {
+  const auto check = [](const std::string& file, const std::string& line) {
+    return CheckRowsComeFromTheReader(Tree({{file, line + "\n"}}));
+  };
+  EXPECT_THAT(check("api/feed/a.cc", "journal.ReadStream(stream, from, 1, deadline);"),
+              ElementsAre("api/feed/a.cc:1: read rows through engine/backend/reader.h"));
+  EXPECT_EQ(check("engine/store/a.cc", "f(&Journal::ReadKeyHistory);").size(), 1);
+  EXPECT_EQ(check("bench/a.cc", "journal->ReadStream(").size(), 1);
+  EXPECT_THAT(check("engine/read/a.h", "// It fails as Journal::ReadStream does."), IsEmpty());
+  EXPECT_THAT(check("engine/startup/a.cc", "reader.ReadStream(stream, sink);"), IsEmpty());
+  for (const char* file : {"engine/backend/a.cc", "engine/sqlite/a.cc", "tests/engine/a.cc"}) {
+    EXPECT_THAT(check(file, "journal.ReadStream("), IsEmpty()) << file;
+  }
+}
+
 TEST(IncludeArrowsTest, PointDownOnly) {
   EXPECT_THAT(CheckIncludeArrows(Tree({{"engine/a.cc", "#include \"schemas/streams.h\"\n"}})),
               ElementsAre("engine/a.cc:1: engine may not include schemas/streams.h"));
