@@ -24,6 +24,7 @@ import threading
 import time
 import xml.etree.ElementTree
 
+import clusters
 from compiling import Compiler
 from programs import (TIERS, Program, Selection, filter_flag, listed_tests, long_tests, select,
                       targets)
@@ -47,6 +48,8 @@ SANITIZERS = {
 running: set[subprocess.Popen[bytes]] = set()
 starting = threading.Lock()
 printing = threading.Lock()
+# It removes the run's temporary folders.
+cleanup = contextlib.ExitStack()
 
 
 @dataclasses.dataclass(order=True)
@@ -71,6 +74,10 @@ def interrupted(number: int, compiler: Compiler) -> None:
         for process in list(running):
             process.terminate()
         compiler.stop()
+        for process in list(running):
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                process.wait(timeout=10)
+        cleanup.close()
         os._exit(128 + number)
 
 
@@ -270,7 +277,10 @@ def main() -> int:
     options = parser.parse_args()
     selection = select(options.build, *options.words)
     os.environ["HALO_TEST_SIZE"] = "small" if selection.is_short else "full"
-    with tempfile.TemporaryDirectory(prefix="halo-tests.") as scratch:
+    with cleanup:
+        scratch = cleanup.enter_context(
+            tempfile.TemporaryDirectory(prefix="halo-tests.", ignore_cleanup_errors=True))
+        clusters.keep_in_memory(cleanup, PARALLEL)
         # .ci/run gives its two runs one folder.
         os.environ.setdefault("HALO_TEST_PASSED", scratch)
         results = build_and_run(options, selection, pathlib.Path(scratch))

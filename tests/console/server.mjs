@@ -25,8 +25,8 @@ const agent = new Agent({ keepAlive: true, timeout: 2000 });
 const children = new Set();
 const folders = [];
 
-export function makeFolder(files = {}) {
-  const folder = mkdtempSync('/tmp/halo.');
+export function makeFolder(files = {}, parent = '/tmp') {
+  const folder = mkdtempSync(`${parent}/halo.`);
   folders.push(folder);
   for (const [name, content] of Object.entries(files)) {
     writeFileSync(`${folder}/${name}`, content, { mode: 0o600 });
@@ -170,7 +170,7 @@ export class Server {
 
 /** Makes a Postgres cluster that listens on a unix socket. It cannot run as root. */
 export function postgres() {
-  const cwd = makeFolder();
+  const cwd = makeFolder({}, process.env.HALO_TEST_CLUSTERS);
   const bin = `/usr/lib/postgresql/${Math.max(...readdirSync('/usr/lib/postgresql'))}/bin`;
   const user = process.getuid() ? [] : ['--reuid=postgres', '--regid=postgres', '--clear-groups'];
   if (user.length) execFileSync('chown', ['postgres', cwd]);

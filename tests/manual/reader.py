@@ -15,7 +15,7 @@ from typing import NamedTuple
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tests/operations"))
 from machine import reserve_port, scratch, until  # noqa: E402
-from postgres import programs  # noqa: E402
+from postgres import cluster_folder, programs  # noqa: E402
 
 
 class Step(NamedTuple):
@@ -59,7 +59,7 @@ def matches(printed: str, shown: str) -> bool:
 
 def start_postgres(cleanup: contextlib.ExitStack, fsync: str = "off") -> pathlib.Path:
     """Starts a Postgres that listens only on a socket, and returns the socket's folder."""
-    folder = scratch(cleanup)
+    folder = cluster_folder(cleanup)
     prefix = []
     if os.geteuid() == 0:
         shutil.chown(folder, "postgres")

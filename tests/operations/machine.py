@@ -45,8 +45,9 @@ def until(condition: Callable[[], object], what: str) -> None:
         time.sleep(0.02)
 
 
-def scratch(cleanup: contextlib.ExitStack) -> pathlib.Path:
-    return pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="halo.")))
+def scratch(cleanup: contextlib.ExitStack, parent: str | None = None) -> pathlib.Path:
+    folder = tempfile.TemporaryDirectory(prefix="halo.", dir=parent)
+    return pathlib.Path(cleanup.enter_context(folder))
 
 
 class Machine:

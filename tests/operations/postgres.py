@@ -21,12 +21,16 @@ def programs() -> pathlib.Path:
         key=lambda path: int(path.parts[-3])).parent)
 
 
+def cluster_folder(cleanup: contextlib.ExitStack) -> pathlib.Path:
+    return scratch(cleanup, os.environ.get("HALO_TEST_CLUSTERS"))
+
+
 class Postgres:
     """Starts the primary and points the machine's shell at it. `enter` joins its network."""
 
     def __init__(self, cleanup: contextlib.ExitStack, machine: Machine,
                  enter: Sequence[Word] = (), fsync: str = "off") -> None:
-        self.cleanup, self.folder = cleanup, scratch(cleanup)
+        self.cleanup, self.folder = cleanup, cluster_folder(cleanup)
         self.port = reserve_port(cleanup, (PRIMARY, STANDBY, TARGET))
         self.prefix, self.fsync = [*enter], fsync
         self.servers: dict[str, subprocess.Popen[bytes]] = {}

@@ -83,6 +83,12 @@ absl::StatusOr<std::string> TemplateDirectory() {
   return found;
 }
 
+// run_tests.py names a folder in memory. Benchmarks run without it, and so measure a real disk.
+absl::StatusOr<std::unique_ptr<PrivateDirectory>> MakeClusterDirectory() {
+  const char* const parent = std::getenv("HALO_TEST_CLUSTERS");
+  return PrivateDirectory::Make(ServerUser(), parent == nullptr ? "/tmp" : parent);
+}
+
 // Whether a process is there and not merely waiting to be reaped; its parent goes to `parent`.
 bool Alive(const std::filesystem::path& proc_directory, pid_t* parent) {
   std::ifstream file(proc_directory / "stat");
@@ -155,8 +161,7 @@ PostgresCluster::PostgresCluster(std::unique_ptr<PrivateDirectory> directory)
 absl::StatusOr<std::unique_ptr<PostgresCluster>> PostgresCluster::Start(
     const ClusterOptions& options) {
   ASSIGN_OR_RETURN(const std::string source, TemplateDirectory());
-  ASSIGN_OR_RETURN(std::unique_ptr<PrivateDirectory> directory,
-                   PrivateDirectory::Make(ServerUser()));
+  ASSIGN_OR_RETURN(std::unique_ptr<PrivateDirectory> directory, MakeClusterDirectory());
   std::unique_ptr<PostgresCluster> cluster(new PostgresCluster(std::move(directory)));
   // The server's user cannot enter the runner's folder. The copy keeps the files' owner.
   RETURN_IF_ERROR(
@@ -186,8 +191,7 @@ absl::Status PostgresCluster::TakeDataOf(const PostgresCluster& source) {
 
 absl::StatusOr<std::unique_ptr<PostgresCluster>> PostgresCluster::StartStandby(
     const PostgresCluster& primary, const std::string& name) {
-  ASSIGN_OR_RETURN(std::unique_ptr<PrivateDirectory> directory,
-                   PrivateDirectory::Make(ServerUser()));
+  ASSIGN_OR_RETURN(std::unique_ptr<PrivateDirectory> directory, MakeClusterDirectory());
   std::unique_ptr<PostgresCluster> cluster(new PostgresCluster(std::move(directory)));
   cluster->settings_["primary_conninfo"] = absl::StrFormat(
       "host=%s port=%d user=postgres application_name=%s", primary.socket_directory(), kPort, name);
@@ -205,8 +209,7 @@ absl::StatusOr<std::unique_ptr<PostgresCluster>> PostgresCluster::StartStandby(
 
 absl::StatusOr<std::unique_ptr<PostgresCluster>> PostgresCluster::Restore(
     const PostgresCluster& source) {
-  ASSIGN_OR_RETURN(std::unique_ptr<PrivateDirectory> directory,
-                   PrivateDirectory::Make(ServerUser()));
+  ASSIGN_OR_RETURN(std::unique_ptr<PrivateDirectory> directory, MakeClusterDirectory());
   std::unique_ptr<PostgresCluster> cluster(new PostgresCluster(std::move(directory)));
   RETURN_IF_ERROR(cluster->CopyFrom(source));
   RETURN_IF_ERROR(cluster->StartAgain());

@@ -24,9 +24,9 @@ bool OwnerIsGone(const std::filesystem::path& directory) {
   return file >> owner && kill(owner, 0) != 0 && errno == ESRCH;
 }
 
-void RemoveAbandoned() {
+void RemoveAbandoned(const std::filesystem::path& parent) {
   std::error_code ignored;
-  for (const auto& entry : std::filesystem::directory_iterator("/tmp", ignored)) {
+  for (const auto& entry : std::filesystem::directory_iterator(parent, ignored)) {
     if (entry.path().filename().string().starts_with("halo.") && OwnerIsGone(entry.path())) {
       std::filesystem::remove_all(entry.path(), ignored);
     }
@@ -38,7 +38,8 @@ void RemoveAbandoned() {
 PrivateDirectory::PrivateDirectory(std::string path, uid_t uid, gid_t gid)
     : path_(std::move(path)), uid_(uid), gid_(gid), owner_(getpid()) {}
 
-absl::StatusOr<std::unique_ptr<PrivateDirectory>> PrivateDirectory::Make(const std::string& user) {
+absl::StatusOr<std::unique_ptr<PrivateDirectory>> PrivateDirectory::Make(
+    const std::string& user, const std::string& parent) {
   uid_t uid = geteuid();
   gid_t gid = getegid();
   if (!user.empty()) {
@@ -49,14 +50,16 @@ absl::StatusOr<std::unique_ptr<PrivateDirectory>> PrivateDirectory::Make(const s
     uid = account->pw_uid;
     gid = account->pw_gid;
   }
-  RemoveAbandoned();
-  char path[] = "/tmp/halo.XXXXXX";
-  if (mkdtemp(path) == nullptr) {
+  RemoveAbandoned(parent);
+  // A killed run_tests.py leaves its folder of clusters there.
+  RemoveAbandoned("/dev/shm");
+  std::string path = parent + "/halo.XXXXXX";
+  if (mkdtemp(path.data()) == nullptr) {
     return absl::InternalError(absl::StrFormat("mkdtemp: %s", std::strerror(errno)));
   }
   std::unique_ptr<PrivateDirectory> made(new PrivateDirectory(path, uid, gid));
   RETURN_IF_ERROR(made->Write(kOwnerFile, absl::StrFormat("%d\n", getpid())).status());
-  if (chown(path, uid, gid) != 0) {
+  if (chown(path.c_str(), uid, gid) != 0) {
     return absl::InternalError(absl::StrFormat("chown %s: %s", path, std::strerror(errno)));
   }
   return made;

@@ -17,7 +17,8 @@ namespace support {
 class PrivateDirectory {
  public:
   // Mode 0700, owned by `user` when that is not empty and this process is root.
-  static absl::StatusOr<std::unique_ptr<PrivateDirectory>> Make(const std::string& user = "");
+  static absl::StatusOr<std::unique_ptr<PrivateDirectory>> Make(const std::string& user = "",
+                                                                const std::string& parent = "/tmp");
   ~PrivateDirectory();
   PrivateDirectory(const PrivateDirectory&) = delete;
   PrivateDirectory& operator=(const PrivateDirectory&) = delete;

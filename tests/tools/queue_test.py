@@ -156,6 +156,7 @@ class QueueTest(unittest.TestCase):
         runner.send_signal(signal.SIGINT)
         self.assertEqual(runner.wait(), 128 + signal.SIGINT)
         self.await_true(lambda: not any(is_alive(int(file.read_text())) for file in files))
+        self.assertEqual([path for path in self.build.glob("halo-tests.*") if path.is_dir()], [])
 
     def test_shards_run_each_test_once(self):
         self.add("Long", env={"HALO_TEST_SHARDS": "2"})
