@@ -176,8 +176,13 @@ export async function newTab(server, user, options) {
 
 /** Without a user, it logs in with the operator's token. */
 export async function open(server, user, address, options) {
-  const tab = await (await newTab(await server, user, options)).go(address);
-  if (!user) await tab.logIn();
+  const tab = await newTab(await server, user, options);
+  // The login form would load the console twice.
+  if (!user) {
+    const login = { data: { token: TOKEN }, failOnStatusCode: true };
+    await tab.page.request.post(`${tab.server.url}/auth/token`, login);
+  }
+  await tab.go(address);
   await tab.settle();
   return tab;
 }
