@@ -101,8 +101,10 @@ std::string Renamed(const std::string& text, const CLI::App& app) {
                            : Renamed(text, *parent);
 }
 
-// Parents are parsed first, so `chosen` ends at the innermost command.
-CLI::App* Declare(CLI::App& parent, const cli::Command& command, const cli::Command*& chosen) {
+// Parents are parsed first, so `chosen` ends at the innermost command. Declaring all flags would
+// take a quarter of a start, so a command that `words` do not name gets only its line in the help.
+CLI::App* Declare(CLI::App& parent, const cli::Command& command,
+                  const std::vector<std::string>& words, const cli::Command*& chosen) {
   CLI::App* app = parent.add_subcommand(command.name, command.what);
   app->footer(Renamed("-o json and -o yaml print data.\nexample: " + command.example, parent));
   app->preparse_callback([&chosen, &command](std::size_t) { chosen = &command; });
@@ -112,11 +114,14 @@ CLI::App* Declare(CLI::App& parent, const cli::Command& command, const cli::Comm
   if (!command.action) {
     app->require_subcommand(1);
   }
+  if (std::ranges::none_of(words, [app](const auto& word) { return app->check_name(word); })) {
+    return app;
+  }
   for (const cli::Option& option : command.options) {
     Declare(*app, option);
   }
   for (const cli::Command& inner : command.commands) {
-    Declare(*app, inner, chosen);
+    Declare(*app, inner, words, chosen);
   }
   return app;
 }
@@ -245,7 +250,7 @@ int Run(int argc, char** argv) {
   const cli::Command* chosen = nullptr;
   for (cli::Command& heading : headings.commands) {
     for (const cli::Command& command : heading.commands) {
-      Declare(app, command, chosen)->group(heading.name);
+      Declare(app, command, words, chosen)->group(heading.name);
     }
     root.commands.splice(root.commands.end(), heading.commands);
   }
