@@ -135,8 +135,18 @@ class LibraryTest : public testing::Test {
     return support::SharedCluster().CreateDatabase("library" + std::to_string(++count)).value();
   }
 
+  // A copy of a migrated database takes less time than the migrations.
+  static std::string CopyOfMigratedDatabase() {
+    static const std::string original = [] {
+      postgres::Options database;
+      database.url = NewDatabase();
+      EXPECT_OK(postgres::Migrate(database));
+      return support::SqlValue(database.url, "select current_database()").value();
+    }();
+    return support::SharedCluster().CreateDatabase("library", original).value();
+  }
+
   void SetUp() override {
-    ASSERT_OK(postgres::Migrate(WithUrl()));
     const auto open = [this](const Catalogue& catalogue) {
       engine = std::make_shared<InterceptedEngine>(postgres::Open(catalogue, WithUrl()).value());
       return std::shared_ptr<Engine>(engine);
@@ -195,7 +205,7 @@ class LibraryTest : public testing::Test {
     return winners;
   }
 
-  const std::string url = NewDatabase();
+  const std::string url = CopyOfMigratedDatabase();
   const StoreOptions options = {.lease_ttl = std::chrono::seconds(3)};
   std::vector<Stream> declared = {kAccounts, kLimits, kNotes};
   std::shared_ptr<InterceptedEngine> engine;
