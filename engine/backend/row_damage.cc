@@ -1,6 +1,5 @@
 #include "engine/backend/row_damage.h"
 
-#include <atomic>
 #include <charconv>
 
 #include "engine/base/bytes.h"
@@ -11,8 +10,6 @@ namespace engine::inline libhalo {
 namespace {
 
 constexpr char kPositionPayload[] = "halo/position";
-
-std::atomic<std::uint64_t> history_changes = 0;
 
 }  // namespace
 
@@ -68,17 +65,12 @@ std::optional<Position> DamagedPositionOf(const absl::Status& status) {
 
 void ReportHistoryChange(const std::string& stream, const StreamCursor& known,
                          std::optional<Digest> stored, const Origin& origin) {
-  history_changes.fetch_add(1, std::memory_order_relaxed);
   Log(Severity::kError, "history changed",
       {{"stream", stream},
        {"position", Raw(known.position)},
        {"digest", ToHex(Raw(known.digest))},
        {"store_digest", stored.has_value() ? ToHex(Raw(*stored)) : "none"},
        {"origin", origin.id}});
-}
-
-std::uint64_t HistoryChanges() {
-  return history_changes.load(std::memory_order_relaxed);
 }
 
 }  // namespace engine::inline libhalo

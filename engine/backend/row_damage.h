@@ -2,7 +2,6 @@
 
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -27,11 +26,8 @@ absl::Status WithStreamName(const Catalogue& catalogue, const absl::Status& stat
 absl::Status WithDamagedPosition(Position position, absl::Status status);
 std::optional<Position> DamagedPositionOf(const absl::Status& status);
 
-// Logs and counts that the store has another row than `known` at its position, or none.
+// Logs that the store has another row than `known` at its position, or none.
 void ReportHistoryChange(const std::string& stream, const StreamCursor& known,
                          std::optional<Digest> stored, const Origin& origin);
-
-// How many streams were found with another history, in this process.
-std::uint64_t HistoryChanges();
 
 }  // namespace engine::inline libhalo
