@@ -10,9 +10,9 @@ import shutil
 import tempfile
 
 MEMORY = "/dev/shm"
-# The largest cluster of a test program grows to about 3 GiB, and most stay far below one.
-ROOM_PER_JOB = 2 << 30
-MIN_ROOM = 4 << 30
+# A cluster keeps its databases until its program ends, and the largest grow to about 3 GiB.
+ROOM_PER_JOB = 3 << 30
+MIN_ROOM = 6 << 30
 
 
 def has_room(jobs: int) -> bool:

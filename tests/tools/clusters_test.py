@@ -26,7 +26,7 @@ class ClustersTest(unittest.TestCase):
         return os.environ.get("HALO_TEST_CLUSTERS")
 
     def test_folder_in_memory_goes_with_what_a_killed_test_has_left(self):
-        folder = pathlib.Path(self.choose(free=8 << 30))
+        folder = pathlib.Path(self.choose(free=12 << 30))
         self.assertEqual(folder.parent, self.memory)
         (folder / "halo.cluster").mkdir()
         self.cleanup.close()
@@ -34,10 +34,10 @@ class ClustersTest(unittest.TestCase):
 
     def test_small_or_missing_memory_is_not_used(self):
         self.assertIsNone(self.choose(free=64 << 20, jobs=1))
-        self.assertIsNone(self.choose(free=8 << 30, jobs=5))
+        self.assertIsNone(self.choose(free=12 << 30, jobs=5))
         with mock.patch("clusters.MEMORY", str(self.memory / "missing")):
-            self.assertIsNone(self.choose(free=8 << 30))
+            self.assertIsNone(self.choose(free=12 << 30))
 
     def test_chosen_folder_is_kept(self):
         os.environ["HALO_TEST_CLUSTERS"] = "/var/tmp"
-        self.assertEqual(self.choose(free=8 << 30), "/var/tmp")
+        self.assertEqual(self.choose(free=12 << 30), "/var/tmp")
