@@ -41,7 +41,7 @@ class Inheritance {
   }
 
  private:
-  void AddDraft(auto draft) {
+  void AddDraft(const auto& draft) {
     endings_.emplace_back([draft](const engine::DecideContext& context, const engine::InTerm&) {
       return engine::Proposal{{draft(context.footprint)}, {}};
     });
