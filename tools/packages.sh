@@ -12,13 +12,14 @@ boost_package() {
   esac
 }
 
+# Without dpkg-dev, meson installs the library into lib64, where CMake and pkg-config do not look.
 build_packages() {
   echo g++ "clang-$(clang_version)" meson ninja-build pkgconf python3 ccache mold curl \
     ca-certificates libpq-dev libpqxx-dev libssl-dev libabsl-dev libxxhash-dev libflatbuffers-dev \
     flatbuffers-compiler "$(boost_package)" prometheus-cpp-dev zlib1g-dev \
     libspdlog-dev libfmt-dev libcli11-dev libgtest-dev libgmock-dev librapidcheck-dev \
     libbenchmark-dev libcurl4-openssl-dev libre2-dev libicu-dev libsqlite3-dev libmimalloc-dev \
-    liblz4-dev librocksdb-dev
+    liblz4-dev librocksdb-dev dpkg-dev
 }
 postgres_packages() { echo postgresql postgresql-client; }
 # Debian 12 has promtool in the server's package; later releases give it one of its own.
