@@ -174,8 +174,13 @@ TEST_F(ServerFactsOfAServerTest, ADirectUrlThroughAPoolerIsNamedAndWorks) {
 }
 
 TEST_F(ServerFactsOfAServerTest, APoolerThatWasRuledOutIsNamed) {
-  ASSERT_OK_AND_ASSIGN(const auto pooler,
-                       support::PgBouncer::Start(support::SharedCluster(), {.pool_size = 1}));
+  // From 1.24 on, PgBouncer passes prepared statements on. Before 1.21, it refuses this setting.
+  auto started = support::PgBouncer::Start(
+      support::SharedCluster(), {.pool_size = 1, .settings = {{"max_prepared_statements", "0"}}});
+  if (!started.ok()) {
+    started = support::PgBouncer::Start(support::SharedCluster(), {.pool_size = 1});
+  }
+  ASSERT_OK_AND_ASSIGN(const auto pooler, std::move(started));
   Options options = OptionsFor(pooler->Through(url()));
   options.pooler = Pooler::kNone;
   ASSERT_OK_AND_ASSIGN(const auto store, Open(conformance::Streams(), options));
