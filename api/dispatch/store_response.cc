@@ -21,7 +21,7 @@ std::string_view Sentence(const absl::Status& why, std::optional<Outcome> outcom
     case absl::StatusCode::kResourceExhausted:
       return "too many requests wait for the store";
     case absl::StatusCode::kDataLoss:
-      return "the stored history is damaged; /readyz says where";
+      return "the stored history is damaged; `halo journal verify` says where";
     case absl::StatusCode::kInvalidArgument:
       return "the change exceeds the size limit of a record (1 MiB) or a transaction (4 MiB)";
     case absl::StatusCode::kDeadlineExceeded:

@@ -340,7 +340,7 @@ void WatchStream::TakeBacklog(engine::Duration now, std::string& out) {
     feed_.counters().gone.fetch_add(1);
     Finish("gone", "the history after the last id is gone: read the state again", out);
   } else if (absl::IsDataLoss(why)) {
-    Finish("damaged", "the stored history is damaged; /readyz says where", out);
+    Finish("damaged", "the stored history is damaged; `halo journal verify` says where", out);
   } else {
     read_again_at_ = now + kReadPause;
     generation_ = ~std::uint64_t{0};  // It has still to be compared.

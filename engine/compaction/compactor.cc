@@ -166,7 +166,8 @@ absl::StatusOr<CompactionReport> Compactor::RunAsOf(Timestamp latest,
     const Position last{Raw(tail.position) - std::min<std::uint64_t>(Raw(tail.position), 1)};
     absl::Status status = CompactStream(tail, {before, last, go_on, patience}, report);
     if (absl::IsDataLoss(status)) {
-      Log(Severity::kError, "a damaged stream is not compacted", {{"why", MessageOf(status)}});
+      Log(Severity::kError, "a damaged stream is not compacted",
+          {{"why", MessageOf(WithStreamName(journal_.catalogue(), status))}});
       report.damaged.push_back(tail.stream);
     } else if (!status.ok() && !absl::IsAborted(status)) {
       return status;

@@ -36,7 +36,8 @@ void PrintErasureReport(const JsonValue& result, std::ostream& out) {
     retained.push_back(
         {std::string(place.key()), Cell(place.value(), "count"), Cell(place.value(), "why")});
   }
-  if (erased.size() == 1) {
+  const bool is_finished = TextAt(result, "unfinished").empty();
+  if (is_finished && erased.size() == 1) {
     out << "Halo has nothing to erase under these ids; check their spelling\n\n";
   }
   for (const TableRows* table : {&erased, &retained}) {
@@ -50,7 +51,7 @@ void PrintErasureReport(const JsonValue& result, std::ostream& out) {
   }
   if (FlagAt(result, "dryRun")) {
     out << "this was a dry run; nothing was erased\n";
-  } else if (TextAt(result, "unfinished").empty()) {
+  } else if (is_finished) {
     out << "erasure " << Cell(result, "id") << " is finished\n";
   }
 }

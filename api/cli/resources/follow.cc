@@ -199,7 +199,8 @@ class Follower {
   absl::Status Wake(const std::string& event, const std::string& data,
                     std::set<std::string>& woken) {
     if (event == "damaged") {
-      return absl::DataLossError("the server's history is damaged; its /readyz says where");
+      return absl::DataLossError(
+          "the server's history is damaged; `halo journal verify` says where");
     }
     const JsonParse parsed = ParseJson(data, JsonNumbers::kNearest, /*allow_nul=*/true);
     if (event == "gone" || (!data.empty() && !parsed.ok())) {

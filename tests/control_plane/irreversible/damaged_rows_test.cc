@@ -83,9 +83,13 @@ TEST_P(LateDamageTest, AnErasureWaitsForARowThatMayNameThePerson) {
         "record = overlay(record placing 'm' from position('alice' in record))");
   EXPECT_EQ(a().Post(route, order + R"(,"dryRun":true})").status, 503);
   const std::string id = a().Post(route, order + "}").At("/id");
-  const Answer confirmed = a().Post(route + "/" + id + "/confirm", order + "}", As(kCarol));
-  EXPECT_EQ(confirmed.status, 202);
-  ASSERT_THAT(confirmed.At("/unfinished"), HasSubstr("position 1"));
+  const auto confirmed = Must(support::RunProcess(
+      {{support::Program("halo"), "users", "erase", kAlice, "--reason", "ticket", "--confirm", id},
+       {"HALO_TOKEN=" + OperatorToken(kCarol), "HALO_SERVER=" + a().server->url()}},
+      engine::Deadline::Infinite()));
+  EXPECT_EQ(confirmed.exit.code, 1);
+  EXPECT_THAT(confirmed.out, testing::Not(HasSubstr("nothing to erase")));
+  ASSERT_THAT(confirmed.err, HasSubstr("position 1"));
   EXPECT_TRUE(Eventually([&] { return Metric("halo_erasures_unfinished") == 1; }));
   ExpectDenialsWork();
   EXPECT_EQ(a().Get(device).status, 200);
