@@ -14,6 +14,7 @@
 #include "api/resources/problems.h"
 #include "api/resources/removed.h"
 #include "api/resources/routes.h"
+#include "engine/backend/row_damage.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -114,6 +115,10 @@ class HistoryReader {
     }
     const auto changes =
         ReadChanges(journal_, query.target.id, *start, query.limit, request.deadline());
+    if (absl::IsNotFound(changes.status()) && !query.from && Exists(query.target.id, view)) {
+      return StoreFailure(request, engine::DamageAt(schemas::kResourcesStream, *start,
+                                                    "the newest row of a resource is missing"));
+    }
     if (!changes.ok()) {
       return Refuse(request, query, changes.status());
     }
@@ -122,6 +127,11 @@ class HistoryReader {
   }
 
  private:
+  static bool Exists(std::string_view id, const engine::View& view) {
+    const auto image = engine::ImageIn<ResourcesImage>(view);
+    return image.ok() && (*image)->Find(id) != nullptr;
+  }
+
   // The newest record of the resource, whether or not it is still there; kNotFound for one that is
   // not of the target's kind and parent.
   absl::StatusOr<engine::Position> StartOf(const Query& query, const engine::View& view,

@@ -103,6 +103,24 @@ absl::Status Disagreement(const Standing& standing) {
   return absl::OkStatus();
 }
 
+// The saved digest vouches for an equal one, whatever has happened to the rest of its row. Any
+// other row may be of another history, so the snapshot must be kept.
+absl::StatusOr<Standing> StandingAtDamage(Journal& journal, const StreamCursor& saved,
+                                          Deadline deadline) {
+  using enum Standing::Kind;
+  const auto rows = ReadUncheckedRows(journal, saved.stream, saved.position, 1, deadline);
+  // A row that cannot be read must not hide that another stream has lost its history.
+  if (absl::IsDataLoss(rows.status())) {
+    return Standing{saved, kDamaged};
+  }
+  RETURN_IF_ERROR(rows.status());
+  if (rows->empty() || rows->front().position != saved.position) {
+    return Standing{saved, kDiffers};
+  }
+  const Digest stored = rows->front().digest;
+  return Standing{saved, stored == saved.digest ? kAgrees : kDiffers, stored};
+}
+
 absl::StatusOr<Standing> StandingOf(Journal& journal, const StreamCursor& saved,
                                     const std::vector<StreamTail>& tails, Deadline deadline) {
   using enum Standing::Kind;
@@ -123,9 +141,9 @@ absl::StatusOr<Standing> StandingOf(Journal& journal, const StreamCursor& saved,
     if (absl::IsOutOfRange(row.status()) || IsHistoryChanged(row.status())) {
       return Standing{saved, IsHistoryChanged(row.status()) ? kDiffers : kCompacted};
     }
-    // Damage must not hide that another stream has lost its history.
     if (absl::IsDataLoss(row.status())) {
-      return Standing{saved, kDamaged};
+      return saved.position < tail->floor.position ? Standing{saved, kCompacted}
+                                                   : StandingAtDamage(journal, saved, deadline);
     }
     RETURN_IF_ERROR(row.status());
     stored = row->digest;

@@ -26,6 +26,17 @@ absl::StatusOr<bool> IsInJournal(Journal& journal, const StreamCursor& cursor, D
   return GUARD("disk.same-history", has.value_or(false));
 }
 
+// A scan ends a stream at the first row with a later `tx`, and checks neither that row nor that it
+// is the next one.
+absl::Status CheckRowAfterCut(Journal& journal, FollowedStream& followed, Deadline deadline) {
+  const StreamCursor& cut = followed.cursor;
+  const absl::Status next = ReadRowFrom(journal, cut.stream, Next(cut.position), deadline).status();
+  if (absl::IsDataLoss(next)) {
+    followed.Stop(next);
+  }
+  return absl::IsDataLoss(next) || IsHistoryChanged(next) ? absl::OkStatus() : next;
+}
+
 }  // namespace
 
 StreamLoader::StreamLoader(std::vector<FollowedStream> streams) {
@@ -118,6 +129,11 @@ absl::Status StreamLoader::Replay(Journal& journal, const ReplayOptions& options
     RETURN_IF_ERROR(Resume(journal, options.deadline));
     RETURN_IF_ERROR(Scan(journal, options));
     RETURN_IF_ERROR(LeaveFloors(!options.through.has_value()));
+    for (Loading& loading : loading_) {
+      if (options.through && loading.stream.IsRead()) {
+        RETURN_IF_ERROR(CheckRowAfterCut(journal, loading.stream, options.deadline));
+      }
+    }
     return CheckResumed(journal, options.deadline);
   };
   absl::Status status = attempt();

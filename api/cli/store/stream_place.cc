@@ -7,6 +7,7 @@
 
 #include "api/cli/core/terminal.h"
 #include "api/cli/store/print.h"
+#include "engine/backend/floor_scan.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 
@@ -61,6 +62,11 @@ absl::Status StreamPlace::TakeEnd(engine::Checkpoint end) {
 
 absl::StatusOr<std::vector<engine::Record>> StreamPlace::ReadPage(engine::Journal& journal) {
   ASSIGN_OR_RETURN(const engine::StreamSpec spec, FindStream(journal.catalogue(), stream_));
+  const bool begins_whole_stream = next() == engine::Position{1} && !range_.after && !range_.last;
+  if (begins_whole_stream) {
+    RETURN_IF_ERROR(
+        Explained(spec, engine::ProveFloor(journal, spec.id, engine::Deadline::Infinite())));
+  }
   const engine::WalkBound last{std::min(end_, engine::Position{range_.last.value_or(Raw(end_))})};
   engine::StreamWalk walk(journal, {.stream = spec.id,
                                     .after = after_,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "engine/backend/floor_scan.h"
 #include "engine/backend/row_damage.h"
 #include "engine/backend/stream_walk.h"
 #include "engine/base/guard.h"
@@ -14,6 +15,7 @@ namespace {
 
 constexpr int kRowsInMentionPage = 2000;
 constexpr std::chrono::seconds kMentionPageTime(10);
+constexpr std::chrono::minutes kMentionFloorTime(10);
 
 }  // namespace
 
@@ -28,6 +30,12 @@ absl::Status MentionScan::Advance(const std::function<absl::Status()>& go_on) {
   ASSIGN_OR_RETURN(const auto tails, journal_.Tails(engine::Deadline::After(kMentionPageTime)));
   for (const engine::StreamTail& tail : tails) {
     StreamMentions& mentions = streams_[tail.stream];
+    if (mentions.read.position < tail.floor.position) {
+      RETURN_IF_ERROR(go_on());
+      RETURN_IF_ERROR(engine::WithStreamName(
+          journal_.catalogue(),
+          engine::ProveFloor(journal_, tail.stream, engine::Deadline::After(kMentionFloorTime))));
+    }
     engine::StreamWalk walk(journal_, {.stream = tail.stream,
                                        .after = {mentions.read.position, mentions.read.digest},
                                        .last = {tail.position, tail.digest},

@@ -4,6 +4,9 @@
 #include <absl/strings/str_format.h>
 
 #include "api/control/controller/notifier.h"
+#include "engine/backend/reader.h"
+#include "engine/compaction/compactor.h"
+#include "projections/devices/devices.h"
 #include "projections/devices/reports.h"
 #include "projections/people/requests.h"
 #include "tests/control_plane/devices/calls.h"
@@ -16,11 +19,37 @@ namespace {
 
 class LateDamageTest : public RetentionPlane {
  protected:
+  static constexpr char kClusters[] = "/api/hyperfleet/v1/clusters";
+
   void Alter(engine::StreamId stream, int position, const std::string& assignment) {
     Must(support::Sql(
         store->owner_url(),
         absl::StrFormat("update halo_journal set %s where stream_id = %d and position = %d",
                         assignment, Raw(stream), position)));
+  }
+
+  void Lose(engine::StreamId stream, int position) {
+    Must(support::Sql(
+        store->owner_url(),
+        absl::StrFormat("delete from halo_journal where stream_id = %d and position = %d",
+                        Raw(stream), position)));
+  }
+  void RaiseFloor(engine::StreamId stream, std::uint64_t floor) {
+    Must(engine::Compactor(replica().journal(), {})
+             .RaiseTo(stream, engine::Position{floor}, std::chrono::seconds(30)));
+  }
+  // Returns the exit code, a blank, and the standard error.
+  std::string OnStore(std::vector<std::string> words) {
+    words.insert(words.end(), {store->flags()[0], store->flags()[1]});
+    const auto run = Must(support::RunHalo(words));
+    return std::to_string(run.exit.code) + " " + run.err;
+  }
+  // Returns the path of the new cluster.
+  std::string AddCluster(const std::string& name) {
+    const Answer made =
+        a().Post(kClusters, R"({"kind":"Cluster","spec":{},"name":")" + name + R"("})");
+    EXPECT_EQ(made.status, 201) << made.body;
+    return kClusters + ("/" + made.At("/id"));
   }
 
   double Metric(const std::string& name) {
@@ -98,6 +127,48 @@ TEST_P(LateDamageTest, AnErasureWaitsForARowThatMayNameThePerson) {
         "record = overlay(record placing 'a' from position('mlice' in record))");
   EXPECT_TRUE(Eventually([&] { return Metric("halo_erasures_unfinished") == 0; }));
   EXPECT_EQ(a().Get(device).status, 404);
+}
+
+TEST_P(LateDamageTest, ALostRowBelowTheFloorIsNotTakenForACompactedOne) {
+  Start();
+  Open();
+  const std::string first = AddCluster("first");
+  for (const char* const name : {"second", "third", "fourth"}) {
+    AddCluster(name);
+  }
+  RaiseFloor(schemas::kResourcesStream, 3);
+  const auto try_erasure = [this] {
+    return a().Post("/api/v1/users/erase", R"({"user":"bob@x","reason":"r","dryRun":true})").status;
+  };
+  const std::vector<std::string> cat = {"journal", "cat", "--stream", "resources"};
+  EXPECT_EQ(try_erasure(), 200);
+  EXPECT_THAT(OnStore(cat), testing::StartsWith("0 "));
+
+  Lose(schemas::kResourcesStream, 1);
+  EXPECT_EQ(try_erasure(), 503);
+  EXPECT_THAT(OnStore(cat), HasSubstr("2 rows remain up to here, the floor says 3"));
+  EXPECT_EQ(a().Get(first + "/history").status, 503);
+  ExpectDenialsWork();
+}
+
+TEST_P(LateDamageTest, APastStateDoesNotEndEarlyAtADamagedRow) {
+  Start();
+  Open();
+  AddCluster("first");
+  AddCluster("second");
+  const std::string tx =
+      std::to_string(Raw(Must(engine::ReadRowAt(replica().journal(), schemas::kResourcesStream,
+                                                engine::Position{2}, engine::Deadline::Infinite()))
+                             .tx));
+  AddCluster("third");
+  const auto expect_refusals = [&] {
+    EXPECT_EQ(a().Get(kClusters + ("?as_of=" + tx)).status, 503);
+    EXPECT_THAT(OnStore({"replay", "--until", tx}), HasSubstr("position 2"));
+  };
+  Alter(schemas::kResourcesStream, 2, "tx = tx + 64");
+  expect_refusals();
+  Lose(schemas::kResourcesStream, 2);
+  expect_refusals();
 }
 
 double NotifierCount(const api::controller::Notifier& notifier, const std::string& what) {

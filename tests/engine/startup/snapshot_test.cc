@@ -285,6 +285,23 @@ TEST_F(SnapshotTest, OneOfAnotherHistoryIsRefused) {
   }
 }
 
+TEST_F(SnapshotTest, TheDigestOfADamagedRowStillTellsALostHistory) {
+  support::ExpectErrorLogs();
+  Append(4);
+  Save();
+  Append(2);
+  journal_.hooks.on_rows = [](std::vector<Record>& rows) {
+    std::ranges::for_each(rows, [](Record& row) { row.key += "?"; });
+  };
+  EXPECT_TRUE(Restore(*MakeFollower()).has_value());
+
+  const auto restored = memory::Open(support::Streams());
+  journal_.SwitchTo(restored->journal(), "restored");
+  Append(6);
+  EXPECT_EQ(ChangesAtStartOn(journal_), 1U);
+  EXPECT_EQ(Lost().size(), 1U);
+}
+
 TEST_F(SnapshotTest, OneThatIsAheadOfTheStoreIsRefused) {
   support::ExpectErrorLogs();
   Append(4);
