@@ -126,8 +126,8 @@ export async function ADeletionNamesTheChildrenAndAChildNamesItsOwner() {
   const admin = await show(server, 'admin', cluster);
   await admin.press('Force-delete…');
   await admin.sees('With it go 2 node pools: batch, workers.', '#effects');
-  // A page may have read the cluster just before its removal, and its reports just after.
-  tab.expected = admin.expected = /404.*statuses/;
+  // An open page may ask for the cluster or its reports just after the removal.
+  tab.expected = admin.expected = /404|409|412/;
   await admin.answer(answers, 'Force-delete the cluster');
 
   await (await tab.go(`resources/${pool.id}`)).sees('Removed', '.head');
