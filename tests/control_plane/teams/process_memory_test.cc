@@ -33,6 +33,18 @@ class ProcessMemoryTest : public Plane {
                    "Authorization: " + support::HaloServer::Admin()[0].second + "\r\n", body);
     return client.Read().status;
   }
+  // A body that is parsed gets 400, because it has no name.
+  void PostNumbersAtOnce(int count, std::size_t size, const testing::Matcher<int>& status) {
+    std::string numbers(size, ',');
+    for (std::size_t at = 0; at < numbers.size(); at += 2) {
+      numbers[at] = '0';
+    }
+    const std::string body = R"({"spec":{"a":[)" + numbers + "]}}";
+    std::list<engine::Thread> clients;
+    for (int i = 0; i < count; ++i) {
+      clients.emplace_back("client", [&] { EXPECT_THAT(StatusOfPost(body), status); });
+    }
+  }
 };
 ON_STORES(ProcessMemoryTest, "Files");
 
@@ -57,6 +69,10 @@ TEST_P(ProcessMemoryTest, LargeBodiesGetAnErrorWhereTheAddressSpaceIsShort) {
            std::string(500'000, 'x') + "\"}}";
   };
   ASSERT_EQ(StatusOfPost(cluster("before")), 201);
+  // Each thread maps up to 40 MiB when it first works, whatever the size of its request.
+  for (int round = 0; round < 3; ++round) {
+    PostNumbersAtOnce(16, 100'001, testing::AnyOf(400, 503));
+  }
   const pid_t pid = a().server->process().pid();
   rlim_t pages = 0;
   ASSERT_TRUE(std::ifstream("/proc/" + std::to_string(pid) + "/statm") >> pages);
@@ -66,19 +82,8 @@ TEST_P(ProcessMemoryTest, LargeBodiesGetAnErrorWhereTheAddressSpaceIsShort) {
   }
   const rlimit cap{bytes, bytes};
   ASSERT_EQ(prlimit(pid, RLIMIT_AS, &cap, nullptr), 0);
-  for (const std::size_t size : {8'000'001U, 2'000'001U, 200'001U}) {
-    std::string numbers(size, ',');
-    for (std::size_t at = 0; at < numbers.size(); at += 2) {
-      numbers[at] = '0';
-    }
-    // A body that is parsed gets 400, because it has no name.
-    const std::string body = R"({"spec":{"a":[)" + numbers + "]}}";
-    std::list<engine::Thread> clients;
-    for (int i = 0; i < 8; ++i) {
-      clients.emplace_back("client",
-                           [&] { EXPECT_THAT(StatusOfPost(body), testing::AnyOf(400, 413, 503)); });
-    }
-  }
+  PostNumbersAtOnce(8, 8'000'001, 503);
+  PostNumbersAtOnce(8, 2'000'001, testing::AnyOf(400, 503));
   EXPECT_EQ(StatusOfPost(cluster("after")), 201) << a().server->process().Stderr();
 }
 
