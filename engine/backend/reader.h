@@ -14,8 +14,6 @@
 
 #include <optional>
 #include <string>
-#include <type_traits>
-#include <utility>
 #include <vector>
 
 #include <absl/functional/function_ref.h>
@@ -70,14 +68,16 @@ bool IsHistoryChanged(const absl::Status& status);
 absl::Status MarkedAsHistoryChanged(const std::string& message);
 
 // Turns a changed history into kUnavailable, for a caller whose position came from a view: its next
-// attempt has a newer one. `result` is a Status or a StatusOr.
-template <class Result>
-Result UnavailableIfHistoryChanged(Result result) {
-  if constexpr (std::is_same_v<Result, absl::Status>) {
-    return IsHistoryChanged(result) ? absl::UnavailableError(result.message()) : result;
-  } else {
-    return result.ok() ? std::move(result) : Result(UnavailableIfHistoryChanged(result.status()));
+// attempt has a newer one.
+inline absl::Status UnavailableIfHistoryChanged(const absl::Status& status) {
+  return IsHistoryChanged(status) ? absl::UnavailableError(status.message()) : status;
+}
+template <class T>
+absl::StatusOr<T> UnavailableIfHistoryChanged(absl::StatusOr<T> result) {
+  if (!result.ok()) {
+    return UnavailableIfHistoryChanged(result.status());
   }
+  return result;
 }
 
 }  // namespace engine::inline libhalo

@@ -133,7 +133,7 @@ absl::Status StreamWalk::CheckNext(Deadline deadline) {
     return absl::OkStatus();
   }
   StreamCheck next = check_;
-  const absl::Status status = follows && knows_digest_ ? next.Take(row) : next.TakeAfterGap(row);
+  absl::Status status = follows && knows_digest_ ? next.Take(row) : next.TakeAfterGap(row);
   if (status.ok()) {
     peeked_ = next;
   } else if (is_page_new_ && knows_digest_ && VerifyChecksum(row).ok()) {

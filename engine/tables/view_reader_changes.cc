@@ -65,13 +65,13 @@ Decision ViewReader::RunDecision(AllowedCalls allowed, absl::FunctionRef<Decisio
   Changes changes;
   SealingKeys keys;
   sealing_keys_ = &keys;
-  const absl::Status decided = RunUserCode(allowed, [&]() -> absl::Status {
+  absl::Status decided = RunUserCode(allowed, [&]() -> absl::Status {
     ASSIGN_OR_RETURN(changes, decide());
     return absl::OkStatus();
   });
   sealing_keys_ = nullptr;
   RETURN_IF_ERROR(std::exchange(error_, {}));
-  RETURN_IF_ERROR(decided);
+  RETURN_IF_ERROR(std::move(decided));
   return std::move(keys).Complete(std::move(changes));
 }
 
