@@ -149,7 +149,8 @@ TEST_F(EraseTest, ASealedResultOpensAlthoughItsWriteHasNoChanges) {
 
 TEST_F(EraseTest, AWriteThatSealsMayRemoveTheKeyButNotPutAnother) {
   ASSERT_OK(Note("a", {"Ada"}));
-  for (const std::string person : {"a", "b"}) {
+  for (const std::string person : {"b", "a"}) {
+    EXPECT_EQ(RecordsOfKeys(), 1U) << "it is the key of a, because that of b is never stored";
     const auto seal_and = [&](const Change& change) {
       return store->Write(
           [&](const Reader& state) { return Changes{change, Sealed(state, person, "x")}; });
@@ -159,7 +160,6 @@ TEST_F(EraseTest, AWriteThatSealsMayRemoveTheKeyButNotPutAnother) {
     ASSERT_OK(seal_and(keys.Remove(person)));
   }
   EXPECT_THAT(Texts(), ElementsAre("erased", "erased", "erased"));
-  EXPECT_EQ(RecordsOfKeys(), 2U) << "they are the key of a, and its removal";
 }
 
 TEST_F(EraseTest, TheReactionsOfOneTransactionShareAKeyAndARefusedOneLeavesNone) {
