@@ -6,6 +6,7 @@
 
 #include <gmock/gmock.h>
 
+#include "engine/backend/floor_scan.h"
 #include "engine/backend/row_damage.h"
 #include "engine/backend/stream_walk.h"
 #include "engine/compaction/compactor.h"
@@ -301,6 +302,18 @@ TEST_P(JournalConformance, ReaderReportsAMissingRowAtTheFloor) {
                                                             {"gaps", "1 damage at 6"},
                                                             {"merge", "damage at 6"},
                                                             {"key", "8 7 damage at 6"}}));
+}
+
+TEST_P(JournalConformance, ReaderProvesAFloorOnlyWithAllItsRows) {
+  ReaderScene scene(GetParam());
+  EXPECT_OK(engine::ProveFloor(scene.journal(), kThings, Soon()));
+  scene.CompactTo(6);
+  EXPECT_OK(engine::ProveFloor(scene.journal(), kThings, Soon()));
+  support::HookedJournal lossy(scene.journal());
+  lossy.hooks.on_rows = [](std::vector<Record>& rows) {
+    std::erase_if(rows, [](const Record& row) { return row.position == Position{1}; });
+  };
+  EXPECT_EQ(scene.Outcome(engine::ProveFloor(lossy, kThings, Soon())), "damage at 6");
 }
 
 TEST_P(JournalConformance, ReaderReportsACompactionBetweenTwoPages) {
