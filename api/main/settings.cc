@@ -72,7 +72,7 @@ constexpr auto kFlags = std::to_array<Setting>({
     {"log-level", "l", "logging.level", "debug|info|warn|error", "what is logged (info)", kAll},
 });
 
-// What only `migrate`, `import` and `export` take.
+// Only the commands `migrate`, `import` and `export` take these flags.
 constexpr auto kStoreCommandFlags = std::to_array<Setting>({
     {"grant-to", "", "", "ROLE", "grant this role the privileges that a server needs",
      kMigrateCommand},

@@ -49,7 +49,7 @@ Options PoolOptions(Options options, bool listens) {
   return options;
 }
 
-// What the first connection has found.
+// The first connection reads these facts about the store.
 struct FoundStore {
   std::string schema;
   Catalogue catalogue;

@@ -79,7 +79,7 @@ void EndMissed(CommitContext& context, Batch& batch, const Question& assumed,
   }
   context.queue.PutBack(std::move(again));
   if (!retries.empty()) {
-    // What was found was read under the lock, so this batch answers at once. It has no rows.
+    // The store has read `found` under the lock, so this batch answers at once. It has no rows.
     Batch answered = NewBatch(context, {.way = CommitWay::kLocked, .fences = assumed.fences});
     JudgeAll(context, retries, *context.follower.ViewForWriters(), *found, answered);
     context.queue.PutBack(std::move(retries));

@@ -35,7 +35,7 @@ struct WayChoice {
   Pin pin;  // It says why the batch is not placed, and labels its writes in the metrics.
 };
 
-// What a way has done with the commands that wait.
+// Each way returns this, to say what it has done with the waiting commands.
 struct WayResult {
   enum class Kind : std::uint8_t {
     // It has judged a batch and ended it, or has answered the one before. That includes a batch

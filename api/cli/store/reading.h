@@ -1,5 +1,5 @@
-// What the commands add to the journal's reader (engine/backend/reader.h): its failures in their
-// words, and its rows by the page.
+// The commands use these functions to read the journal page by page, and to turn the failures of
+// engine/backend/reader.h into messages for their users.
 
 #pragma once
 

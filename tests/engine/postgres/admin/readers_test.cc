@@ -1,4 +1,4 @@
-// What a role can do that may only select from the tables, or only read some streams.
+// These tests use a role that may only select from the tables, or only read some streams.
 
 #include "engine/postgres/admin/readers.h"
 
