@@ -13,6 +13,7 @@
 #include "tests/control_plane/retention/fixture.h"
 #include "tests/control_plane/watch/fixture.h"
 #include "tests/support/exposition.h"
+#include "tests/support/logs.h"
 
 namespace plane {
 namespace {
@@ -20,6 +21,12 @@ namespace {
 class LateDamageTest : public RetentionPlane {
  protected:
   static constexpr char kClusters[] = "/api/hyperfleet/v1/clusters";
+
+  // The server's background work may read the stream at any moment, and then logs the damage.
+  void SetUp() override {
+    RetentionPlane::SetUp();
+    support::ExpectErrorLogs();
+  }
 
   void Alter(engine::StreamId stream, int position, const std::string& assignment) {
     Must(support::Sql(
