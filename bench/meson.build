@@ -26,7 +26,7 @@ benchmarks += executable('mirror_bench', files('mirror.cc'),
 
 replicas_lib = static_library('bench_replicas',
   files('catch_up/cases.cc', 'catch_up/history.cc', 'support/delay_proxy.cc',
-        'support/replicas.cc', 'support/route.cc', '../tests/e2e/watcher.cc'),
+        'support/replicas.cc', 'support/route.cc', 'support/stalls.cc', '../tests/e2e/watcher.cc'),
   dependencies: [bench_dep, server_support_dep, curl_dep],
   override_options: quick_to_compile)
 replicas_dep = declare_dependency(link_with: replicas_lib,
@@ -64,6 +64,9 @@ benchmarks += executable('counters_bench', files('counters/callgrind.cc', 'count
 
 benchmarks += executable('overload_bench', files('overload.cc'), dependencies: [load_dep],
   override_options: quick_to_compile)
+
+benchmarks += executable('stalls_bench', files('stalls.cc', 'targets/table.cc'),
+  dependencies: [load_dep], override_options: quick_to_compile)
 
 isolation_bench = executable('isolation_bench',
   files('isolation/crowd.cc', 'isolation/floods.cc', 'isolation/main.cc', 'isolation/memory.cc',
@@ -113,8 +116,9 @@ library_bench_args = ['-DHALO_PEERS="' + meson.current_build_dir() / 'library' +
                       '-DHALO_MESSAGE_DB_WORKER="' + message_db_worker.full_path() + '"']
 library_bench = executable('library_bench',
   files('floors/postgres.cc', 'library/compare.cc', 'library/ledgers.cc', 'library/main.cc',
-        'library/processes/cases.cc', 'library/processes/service.cc', 'peers/connection.cc',
-        'support/delay_proxy.cc', 'support/loop.cc', 'support/route.cc', 'targets/table.cc'),
+        'library/processes/cases.cc', 'library/processes/runner.cc',
+        'library/processes/service.cc', 'peers/connection.cc', 'support/delay_proxy.cc',
+        'support/loop.cc', 'support/route.cc', 'support/stalls.cc', 'targets/table.cc'),
   cpp_args: library_bench_args, dependencies: [benchmark_dep, postgres_support_dep, store_dep],
   override_options: quick_to_compile)
 benchmarks += [halo_worker, message_db_worker, library_bench]

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include <absl/functional/function_ref.h>
+
 #include "bench/targets/table.h"
 
 namespace bench {
@@ -19,8 +21,10 @@ struct Contender {
   std::optional<double> aim = {};
 };
 
-// Measures all in every round, with a different one first. Adds a row for each but the first,
-// which is Halo.
+// Calls `measure` with each contender's index in every round, and with a different one first.
+void Interleave(int rounds, std::size_t contenders, absl::FunctionRef<void(std::size_t)> measure);
+
+// Measures all in that way. Adds a row for each but the first, which is Halo.
 void Compare(int rounds, const Target& target, const std::vector<Contender>& contenders,
              std::vector<Row>& rows);
 

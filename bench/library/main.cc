@@ -10,7 +10,7 @@
 
 #include "bench/library/compare.h"
 #include "bench/library/ledgers.h"
-#include "bench/library/processes/cases.h"
+#include "bench/library/processes/runner.h"
 #include "bench/support/figures.h"
 #include "bench/support/or_die.h"
 #include "bench/targets/table.h"
@@ -21,7 +21,7 @@ namespace {
 
 constexpr char kLibraryUsage[] = R"(usage: ./dev bench library [--only PART] [FLAG...]
 
-  --only processes  compare only writers in several processes, 1 ms from Postgres, with message-db
+  --only processes  compare only writers in several processes with message-db
   --only peers      compare only one process with Emmett and message-db
   --only loads      compare only one key, writes in flight and many subscribers with simpler loads
   --only open       compare only Open with COPY
@@ -31,8 +31,11 @@ constexpr char kLibraryUsage[] = R"(usage: ./dev bench library [--only PART] [FL
   --smoke           run one short round, which shows that the benchmark works and measures nothing
 
 For the part processes:
-  --loads LIST      run only some of own,orders,shared,pinned,p99
+  --loads LIST      run only some of any,own,orders,shared,pinned,mixed,p99,idle-feed,busy-feed
   --shapes LIST     run these processes x threads, such as 3x1,8x8; the default load is then own
+  --delay MS        run only the cases with this round trip to Postgres, or give it to the shapes
+  --stalls LIST     run only the cases with some of none,lock,standby,disk, or give them to the shapes
+  --subscribe yes   give each process of Halo a subscriber and a job
   --standby yes|no  run only with, or only without, a synchronous standby
   --against WORKER  also compare with the worker of another build (bench/README.md)
 

@@ -61,6 +61,15 @@ const std::string& Connection::PreparedName(const std::string& sql) {
 }
 
 Answer Connection::Ask(const std::string& sql, const std::vector<std::string>& parameters) {
+  std::optional<Answer> answer = AskUnlessRaised(sql, parameters);
+  if (!answer) {
+    Die();
+  }
+  return *std::move(answer);
+}
+
+std::optional<Answer> Connection::AskUnlessRaised(const std::string& sql,
+                                                  const std::vector<std::string>& parameters) {
   std::vector<const char*> values;
   values.reserve(parameters.size());
   for (const std::string& parameter : parameters) {
@@ -73,10 +82,15 @@ Answer Connection::Ask(const std::string& sql, const std::vector<std::string>& p
                                : PQexecParams(connection_.get(), sql.c_str(), count, nullptr,
                                               values.data(), nullptr, nullptr, 0);
   const ExecStatusType status = PQresultStatus(result);
-  if (status != PGRES_TUPLES_OK && status != PGRES_COMMAND_OK) {
+  Answer answer(result);
+  if (status == PGRES_TUPLES_OK || status == PGRES_COMMAND_OK) {
+    return answer;
+  }
+  const char* const sqlstate = PQresultErrorField(result, PG_DIAG_SQLSTATE);
+  if (sqlstate == nullptr || std::string_view(sqlstate) != "P0001") {
     Die();
   }
-  return Answer(result);
+  return std::nullopt;
 }
 
 void Connection::BeginCopy(const std::string& table) {

@@ -6,6 +6,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -42,6 +43,9 @@ class Connection {
   void Run(const std::string& sql);
   // With kPrepared it prepares the statement the first time it sees it. The answer may lack rows.
   Answer Ask(const std::string& sql, const std::vector<std::string>& parameters);
+  // Works as Ask, but returns nothing if a function has raised an exception of its own.
+  std::optional<Answer> AskUnlessRaised(const std::string& sql,
+                                        const std::vector<std::string>& parameters);
   // Sends lines of COPY's text format to the table; `next` appends some to its argument, and
   // nothing once there are no more.
   template <typename Next>

@@ -24,7 +24,7 @@ struct Route {
 class DelayedDatabase {
  public:
   // Ends the program on an error. REQUIRES: a PostgresCluster or a PgBouncer made the URL.
-  explicit DelayedDatabase(const std::string& url);
+  explicit DelayedDatabase(const std::string& url, engine::Duration round_trip = kZoneRoundTrip);
 
   // It leads to the same database for the same role.
   const std::string& url() const { return url_; }

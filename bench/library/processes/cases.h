@@ -1,7 +1,9 @@
-// The part `processes` of `./dev bench library`. bench/README.md gives the method.
+// The cases of the part `processes` of `./dev bench library`, and the flags that choose among them.
+// bench/README.md gives the method.
 
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,22 +11,45 @@
 #include <absl/status/status.h>
 
 #include "bench/library/processes/service.h"
-#include "bench/targets/table.h"
 
 namespace bench {
 
-struct CaseChoice {
-  std::vector<std::string> loads;   // If it is empty, all run, or only `own` if there are shapes.
-  std::vector<Shape> shapes;        // If it is empty, each load has those of its targets.
-  std::optional<bool> has_standby;  // If it is empty, each case runs without and with one.
-  std::string other_worker;         // It may be empty.
+struct Load {
+  enum class Shows : std::uint8_t { kRate, kP99, kDelivery };
+
+  std::string name;
+  std::string work;  // The table has this text.
+  Shows shows = Shows::kRate;
+  int writes_per_second = 0;
 };
 
-// Applies --loads, --shapes, --standby or --against. Fails with kInvalidArgument.
+struct Bounds {
+  std::optional<double> must = {};
+  std::optional<double> aim = {};
+};
+
+struct Case {
+  ServiceSetup setup;
+  Bounds of_message_db = {};
+  Bounds of_eight = {};  // If it has a must, the case is also compared with Halo's own 8x1.
+};
+
+// An empty list or value chooses everything. With shapes, the other fields describe new cases
+// instead, and their defaults are the load `own`, 1 ms and no stall.
+struct CaseChoice {
+  std::vector<std::string> loads;
+  std::vector<Shape> shapes;
+  std::vector<Stall> stalls;
+  std::optional<int> delay_ms;
+  std::optional<bool> has_standby;
+  std::optional<bool> subscribes;  // If it is empty, only the loads that time a subscriber do.
+  std::string other_worker;        // It may be empty.
+};
+
+// Applies one of the part's flags. Fails with kInvalidArgument.
 absl::Status ApplyCaseFlag(const std::string& flag, const std::string& value, CaseChoice& choice);
 
-// Blocks, and ends the program on an error.
-void CompareProcesses(const CaseChoice& choice, int rounds, engine::Duration length,
-                      std::vector<Row>& rows);
+std::vector<Case> ChosenCases(const CaseChoice& choice);
+const Load& LoadOf(const Case& one);
 
 }  // namespace bench

@@ -1,6 +1,7 @@
 // The worker that writes to a Store.
 
 #include <charconv>
+#include <optional>
 
 #include <shop.h>
 
@@ -12,6 +13,7 @@ namespace bench {
 namespace {
 
 constexpr int kSharedKeys = 16;
+constexpr int kWritesForOnePinned = 20;
 constexpr int kInitialStock = 1'000'000'000;
 constexpr std::string_view kBeforeAmount = R"({"amount": )";
 
@@ -35,6 +37,48 @@ Account AddAmount(Account account, std::string_view payload) {
 
 const engine::EventTable<Account> kAccounts(1, "accounts", AddAmount);
 
+// Follows the accounts with a subscriber and an outbox. One process of all leads the outbox.
+class Followers {
+ public:
+  explicit Followers(engine::Store& store) {
+    const auto send = [](const std::vector<engine::Record>&, engine::Term&) {
+      return absl::OkStatus();
+    };
+    outbox_ = OrDie(store.RunOutbox("statements", kAccounts, send, {.starts_at_end = true}));
+    engine::Checkpoint end;
+    OrDie(store.Read([&](const engine::Reader& state) { end = state.End(kAccounts); }));
+    subscriber_ = std::jthread([this, &store, end](const std::stop_token& stop) {
+      engine::Subscription events = store.Subscribe(kAccounts, end);
+      while (!stop.stop_requested()) {
+        NotePage(OrDie(events.Next(std::chrono::milliseconds(250))));
+      }
+    });
+  }
+
+  void PrintDeliveries(const Schedule& schedule) {
+    subscriber_ = {};
+    for (const auto& [end, latency] : deliveries_) {
+      if (end >= schedule.begin && end < schedule.end) {
+        std::cout << "delivery " << MicrosOf(latency) << "\n";
+      }
+    }
+  }
+
+ private:
+  // Postgres runs on this machine, so a record's time is on this process's clock.
+  void NotePage(const std::vector<engine::Record>& page) {
+    const engine::Duration end = engine::SystemClock().SinceBoot();
+    const engine::Timestamp now = engine::SystemClock().Now();
+    for (const engine::Record& event : page) {
+      deliveries_.push_back({end, std::chrono::microseconds(now.micros - event.at.micros)});
+    }
+  }
+
+  std::unique_ptr<engine::Job> outbox_;
+  std::vector<TimedWrite> deliveries_;
+  std::jthread subscriber_;
+};
+
 class HaloDatabase {
  public:
   explicit HaloDatabase(const Assignment& assignment)
@@ -42,23 +86,36 @@ class HaloDatabase {
         prefix_(assignment.key_prefix()),
         store_(OrDie(engine::Store::Open(
             assignment.url,
-            load_ == "orders" ? shop::kStreams : std::vector<engine::Stream>{kAccounts}))) {}
+            load_ == "orders" ? shop::kStreams : std::vector<engine::Stream>{kAccounts}))) {
+    if (assignment.subscribes) {
+      followers_.emplace(*store_);
+    }
+  }
 
   Writer NewWriter(int number) {
     const std::string own = prefix_ + std::to_string(number);
     if (load_ == "orders") {
       return NewCustomer(own);
     }
-    if (load_ == "shared") {
+    if (load_ == "shared" || load_ == "any") {
       return [this, random = std::mt19937(number)]() mutable {
-        return Book(prefix_ + std::to_string(random() % kSharedKeys), {});
+        const int accounts = load_ == "any" ? kAnyAccounts : kSharedKeys;
+        return Book(prefix_ + std::to_string(random() % accounts), {});
       };
     }
-    engine::WriteOptions options;
-    if (load_ == "pinned") {
-      options.audit = {.actor = "bench", .action = "account.book", .target = own};
+    return [this, own, writes = number]() mutable {
+      engine::WriteOptions options;
+      if (load_ == "pinned" || (load_ == "mixed" && ++writes % kWritesForOnePinned == 0)) {
+        options.audit = {.actor = "bench", .action = "account.book", .target = own};
+      }
+      return Book(own, options);
+    };
+  }
+
+  void PrintDeliveries(const Schedule& schedule) {
+    if (followers_) {
+      followers_->PrintDeliveries(schedule);
     }
-    return [this, own, options] { return Book(own, options); };
   }
 
   WritesByKey CountStored() {
@@ -169,6 +226,7 @@ class HaloDatabase {
   const std::string load_;
   const std::string prefix_;
   const std::unique_ptr<engine::Store> store_;
+  std::optional<Followers> followers_;
 };
 
 }  // namespace

@@ -1,7 +1,9 @@
-// The worker that writes to message-db, in its best case whatever the load. Each writer has its own
-// connection and category, and remembers its stream's version, so a write is one prepared
-// statement.
+// The worker that writes to message-db. Each writer has its own connection, and each account its
+// own category. In the load `any`, a write first reads what its process has missed of the account.
+// Every other load gets message-db's best case: the writer has an account to itself and remembers
+// its version, so a write is one prepared statement.
 
+#include <atomic>
 #include <memory>
 
 #include "bench/library/processes/worker.h"
@@ -10,23 +12,35 @@
 namespace bench {
 namespace {
 
+// Returns false if the stream no longer has exactly so many events.
+bool AppendAfter(Connection& connection, const std::string& stream, int events) {
+  return connection
+      .AskUnlessRaised(
+          "select write_message(gen_random_uuid()::varchar, $1, 'Booked', $2, null, $3)",
+          {stream, R"({"amount": )" + std::to_string(events + 1) + "}", std::to_string(events - 1)})
+      .has_value();
+}
+
 class MessageDatabase {
  public:
   explicit MessageDatabase(const Assignment& assignment)
-      : url_(assignment.url), prefix_(assignment.key_prefix()) {}
+      : url_(assignment.url), prefix_(assignment.key_prefix()), is_any_(assignment.load == "any") {}
 
-  Writer NewWriter(int number) const {
-    // The category is the part before the dash.
-    return [connection = std::make_shared<Connection>(url_),
-            stream = prefix_ + std::to_string(number) + "-account", events = 0]() mutable {
-      connection->Ask(
-          "select write_message(gen_random_uuid()::varchar, $1, 'Booked', $2, null, $3)",
-          {stream, R"({"amount": )" + std::to_string(events + 1) + "}",
-           std::to_string(events - 1)});
-      ++events;
+  Writer NewWriter(int number) {
+    const auto connection = std::make_shared<Connection>(url_);
+    if (is_any_) {
+      return [this, connection, random = std::mt19937(number)]() mutable {
+        return CatchUpAndAppend(*connection, static_cast<int>(random() % kAnyAccounts));
+      };
+    }
+    // The benchmark notices a refused append when it counts the stored ones.
+    return [connection, stream = StreamOf(number), events = 0]() mutable {
+      AppendAfter(*connection, stream, events++);
       return stream;
     };
   }
+
+  static void PrintDeliveries(const Schedule& /*schedule*/) {}
 
   WritesByKey CountStored() const {
     const Answer streams = Connection(url_).Ask(
@@ -40,8 +54,26 @@ class MessageDatabase {
   }
 
  private:
+  // The category is the part before the dash.
+  std::string StreamOf(int account) const { return prefix_ + std::to_string(account) + "-account"; }
+
+  std::string CatchUpAndAppend(Connection& connection, int account) {
+    std::string stream = StreamOf(account);
+    int events = known_events_[account];
+    do {
+      events +=
+          connection
+              .Ask("select data from get_stream_messages($1, $2)", {stream, std::to_string(events)})
+              .size();
+    } while (!AppendAfter(connection, stream, events));
+    known_events_[account] = events + 1;
+    return stream;
+  }
+
   const std::string url_;
   const std::string prefix_;
+  const bool is_any_;
+  std::vector<std::atomic<int>> known_events_ = std::vector<std::atomic<int>>(kAnyAccounts);
 };
 
 }  // namespace

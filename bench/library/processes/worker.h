@@ -1,12 +1,13 @@
 // A worker is one process of a run. This header has what the workers of Halo and of message-db
 // share: their arguments, their loops and their output. It needs only the library's public headers.
 //
-//   WORKER write URL LOAD RUN PROCESS PROCESSES THREADS WRITES_PER_SECOND SCHEDULE_FILE
+//   WORKER write URL LOAD RUN PROCESS PROCESSES THREADS WRITES_PER_SECOND SCHEDULE_FILE SUBSCRIBES
 //   WORKER count URL LOAD RUN
 //
 // `write` prints `ready`, waits for the schedule, and writes. It then prints lines of the forms
-// `measured WRITES`, `latency MICROSECONDS` and `key KEY WRITES`. The last form has all writes that
-// were acknowledged. `count` prints the same form for the writes that the database has.
+// `write END LATENCY`, `delivery LATENCY` and `key KEY WRITES`. Times are microseconds, and END
+// counts from the schedule's begin. The last form has all writes that were acknowledged. `count`
+// prints the same form for the writes that the database has.
 
 #pragma once
 
@@ -20,6 +21,7 @@
 #include <random>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "engine/base/clock.h"
@@ -29,6 +31,8 @@ namespace bench {
 // Each writer makes this many writes before it is ready, because a new session of Postgres fills
 // its caches, and plans each statement anew five times.
 inline constexpr int kFirstWrites = 8;
+// In the load `any`, each write is for one of so many accounts.
+inline constexpr int kAnyAccounts = 10'000;
 
 using WritesByKey = std::map<std::string, std::int64_t>;
 
@@ -44,6 +48,7 @@ struct Assignment {
   int threads = 0;
   int writes_per_second = 0;  // It is the sum of all processes. Zero means a closed loop.
   std::string schedule_file = {};
+  bool subscribes = false;  // The process also has a subscriber and a job, if it is one of Halo.
 
   std::string key_prefix() const { return "run" + std::to_string(run) + "."; }
   // The writers of all processes have different numbers.
@@ -57,11 +62,19 @@ struct Schedule {
   engine::Duration end;
 };
 
+struct TimedWrite {
+  engine::Duration end;
+  engine::Duration latency;
+};
+
 struct WriterTally {
   WritesByKey acknowledged;
-  std::int64_t measured = 0;
-  std::vector<engine::Duration> latencies;
+  std::vector<TimedWrite> measured;
 };
+
+inline std::int64_t MicrosOf(engine::Duration time) {
+  return time / std::chrono::microseconds(1);
+}
 
 inline void SleepUntil(engine::Duration time) {
   std::this_thread::sleep_for(time - engine::SystemClock().SinceBoot());
@@ -82,8 +95,10 @@ inline void RunClosedLoop(const Schedule& schedule, const Writer& write, WriterT
   SleepUntil(schedule.warm_up);
   for (engine::Duration now = schedule.warm_up; now < schedule.end;) {
     ++tally.acknowledged[write()];
-    now = engine::SystemClock().SinceBoot();
-    tally.measured += now >= schedule.begin && now < schedule.end ? 1 : 0;
+    const engine::Duration began = std::exchange(now, engine::SystemClock().SinceBoot());
+    if (now >= schedule.begin && now < schedule.end) {
+      tally.measured.push_back({now, now - began});
+    }
   }
 }
 
@@ -99,8 +114,8 @@ inline void RunOpenLoop(const Assignment& assignment, int thread, const Schedule
       SleepUntil(due);
       ++tally.acknowledged[write()];
       if (due >= schedule.begin) {
-        tally.latencies.push_back(engine::SystemClock().SinceBoot() - due);
-        ++tally.measured;
+        const engine::Duration now = engine::SystemClock().SinceBoot();
+        tally.measured.push_back({now, now - due});
       }
     }
     due += engine::Duration(static_cast<std::int64_t>(gap_ns(random)));
@@ -124,7 +139,7 @@ inline void RunThreads(int count, const std::function<void(int thread)>& work) {
   }
 }
 
-inline void RunWriters(const Assignment& assignment, const std::vector<Writer>& writers) {
+inline Schedule RunWriters(const Assignment& assignment, const std::vector<Writer>& writers) {
   std::vector<WriterTally> tallies(writers.size());
   RunThreads(assignment.threads, [&](int thread) {
     for (int i = 0; i < kFirstWrites; ++i) {
@@ -143,19 +158,20 @@ inline void RunWriters(const Assignment& assignment, const std::vector<Writer>& 
   // Closing the connections at once would delay the last writes of the other processes.
   SleepUntil(schedule.end + std::chrono::milliseconds(50));
   for (const WriterTally& tally : tallies) {
-    std::cout << "measured " << tally.measured << "\n";
-    for (const engine::Duration latency : tally.latencies) {
-      std::cout << "latency " << latency / std::chrono::microseconds(1) << "\n";
+    for (const auto& [end, latency] : tally.measured) {
+      std::cout << "write " << MicrosOf(end - schedule.begin) << " " << MicrosOf(latency) << "\n";
     }
     PrintWrites(tally.acknowledged);
   }
+  return schedule;
 }
 
 // Returns the exit code. A Database is made from the Assignment. It has `Writer NewWriter(int
-// number)` and `WritesByKey CountStored()`, which end the program on an error.
+// number)`, `WritesByKey CountStored()` and `void PrintDeliveries(const Schedule&)`, which end the
+// program on an error.
 template <class Database>
 int RunWorker(const std::vector<std::string>& arguments) {
-  const bool is_writing = arguments.size() == 9 && arguments[0] == "write";
+  const bool is_writing = arguments.size() == 10 && arguments[0] == "write";
   if (!is_writing && (arguments.size() != 4 || arguments[0] != "count")) {
     std::cerr << "This program is started by ./dev bench library.\n";
     return 2;
@@ -170,12 +186,13 @@ int RunWorker(const std::vector<std::string>& arguments) {
   assignment.threads = std::stoi(arguments[6]);
   assignment.writes_per_second = std::stoi(arguments[7]);
   assignment.schedule_file = arguments[8];
+  assignment.subscribes = arguments[9] == "yes";
   Database database(assignment);
   std::vector<Writer> writers(assignment.threads);
   for (int thread = 0; thread < assignment.threads; ++thread) {
     writers[thread] = database.NewWriter(assignment.writer(thread));
   }
-  RunWriters(assignment, writers);
+  database.PrintDeliveries(RunWriters(assignment, writers));
   return 0;
 }
 
