@@ -46,6 +46,9 @@ struct PlacedOutcome {
   // The journal's last `tx`, the news up to it, and the answers that are kept. All of that is
   // durable. It is set with kCommitted, and with kFailed if a try on the news may succeed.
   std::optional<LockedState> found = {};
+  // With kFailed, it says that the call expired while it waited for its turn. That shows no
+  // conflict, and no fault of the store.
+  bool is_late = false;
 };
 
 // One thread. Dropping it before Commit leaves no trace.

@@ -34,8 +34,8 @@ struct BatchLimits {
 
 // A command that waits for, or is in, a transaction.
 struct PendingCommand {
-  // A transaction that ends without the command's answer moves it down this list, so no command is
-  // tried for ever. Each stage keeps the precautions of those above it.
+  // A transaction that misses or fails moves the command down this list, so no command is tried
+  // for ever. Each stage keeps the precautions of those above it.
   enum class Stage {
     kNew,          // It may be placed or guessed.
     kMissed,       // It has missed once, and may be placed or guessed once more.

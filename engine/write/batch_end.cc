@@ -15,6 +15,10 @@
 namespace engine::inline libhalo {
 namespace {
 
+// An expired call loses its place in the queue for the lock, while a locked batch keeps it. So a
+// queue that stays longer than any call's lifetime would starve the placed writes.
+constexpr Duration kLongestLateness = std::chrono::seconds(3);
+
 // Whether another try of the same commands may well succeed.
 bool IsTheStoresFault(const absl::Status& why) {
   return absl::IsUnavailable(why) || absl::IsDeadlineExceeded(why) || absl::IsAborted(why);
@@ -67,7 +71,7 @@ void EndMissed(CommitContext& context, Batch& batch, const Question& assumed,
         is_caught_up && GUARD("committer.misses", pending.stage == PendingCommand::Stage::kNew);
     pending.Advance(may_skip_lock ? PendingCommand::Stage::kMissed
                                   : PendingCommand::Stage::kLocked);
-    if (batch.is_to_be_placed() && !may_skip_lock && !is_retry) {
+    if (batch.is_to_be_placed() && is_caught_up && !may_skip_lock && !is_retry) {
       context.policy.NoteConflicts(context.options.clock->SinceBoot());
     }
     (is_retry ? retries : again).push_back(std::move(pending));
@@ -84,6 +88,26 @@ void EndMissed(CommitContext& context, Batch& batch, const Question& assumed,
     JudgeAll(context, retries, *context.follower.ViewForWriters(), *found, answered);
     context.queue.PutBack(std::move(retries));
   }
+}
+
+void EndLate(CommitContext& context, Batch& batch, const std::optional<LockedState>& found) {
+  if (found) {
+    context.follower.Deliver(found->news);
+  }
+  const Duration now = context.options.clock->SinceBoot();
+  CommandQueue::Commands again;
+  for (PendingCommand& pending : batch.TakeBackAll()) {
+    if (now - pending.arrived > kLongestLateness) {
+      pending.Advance(PendingCommand::Stage::kLocked);
+    }
+    again.push_back(std::move(pending));
+  }
+  {
+    MutexLock lock(context.mutex);
+    ++context.counters.missed;
+    context.counters.commands -= again.size();  // They are judged again.
+  }
+  context.queue.PutBack(std::move(again));
 }
 
 void EndFailed(CommitContext& context, Batch& batch, const absl::Status& why) {

@@ -25,6 +25,10 @@ void EndCommitted(CommitContext& context, Batch& batch, const LockedState& state
 void EndMissed(CommitContext& context, Batch& batch, const Question& assumed,
                const std::optional<LockedState>& found);
 
+// Ends a placed batch whose call has expired in the queue for the lock. It does not count as a
+// miss, because a turn under the lock would make that queue longer, and all other calls late too.
+void EndLate(CommitContext& context, Batch& batch, const std::optional<LockedState>& found);
+
 // Ends a batch whose transaction has failed. If that may be the fault of a command, each is tried
 // alone, so that only the guilty one gets the error. If the store was at fault, they are tried
 // together once more before that.

@@ -45,11 +45,11 @@ void SendPlaced(CommitContext& context, PlacedTransaction& transaction, Batch& b
   Question assumed{.after = view.cursors()};
   batch.AddTermsTo(assumed);
   const Duration sent = context.options.clock->SinceBoot();
-  const auto [outcome, found] =
+  const auto [outcome, found, is_late] =
       transaction.Commit({batch.rows(), batch.answers(), assumed, view.tx, *batch.dependencies()},
                          batch.EarliestDeadline());
   if (outcome.kind == CommitOutcome::Kind::kFailed) {
-    return EndMissed(context, batch, assumed, found);
+    return is_late ? EndLate(context, batch, found) : EndMissed(context, batch, assumed, found);
   }
   std::optional<Tx> last_tx;
   if (found) {

@@ -9,6 +9,9 @@
 //   guessed  the view at hand            written anything at all    1
 //   locked   the state under the lock    -                          2
 //
+// A placed call can also be late, which means that it has expired in the queue for the lock. That
+// is no miss: its batch is placed again, by a call that may wait for longer.
+//
 // A process that writes alone guesses, which costs the database least. Where several processes
 // write, most guesses would miss, so they place. The lock is the way that always works. Only the
 // library's writes can be placed, because the server does not describe what its commands read. Only

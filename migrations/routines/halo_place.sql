@@ -55,6 +55,7 @@ begin
     begin
       ignored := pg_advisory_xact_lock(journal, 0);
     exception when lock_not_available then
+      newest_tx := view_tx;
       return;
     end;
   end if;
@@ -94,6 +95,7 @@ begin
     where j.stream_id = c.id order by j.position desc limit 1) t on true;
   -- That query has locked the table, so nobody can replace it any more.
   if to_regclass('halo_journal')::oid::integer <> journal then
+    newest_tx := null;
     return;
   end if;
   -- New rows would be read at once if there were no mark, or one of a journal that was longer.
@@ -144,6 +146,7 @@ begin
     if not (is_whole and found) or clock_timestamp() > expires then
       rollback;
       is_done := false;
+      newest_tx := case when clock_timestamp() > expires then view_tx end;
       return;
     end if;
     newest_tx := newest_tx + row_txs[cardinality(row_txs)];

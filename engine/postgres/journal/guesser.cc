@@ -17,6 +17,10 @@ constexpr std::size_t kRowsOfABusyWriter = 12;
 constexpr Duration kContentionPause = std::chrono::milliseconds(10);
 // The estimate drifts by a thousandth of its age, and the procedure has to wait that out.
 constexpr int kSampleAgeInLifetimes = 40;
+// After a lost reply the committer has to wait until the call has expired, so its lifetime is no
+// longer than the recent calls suggest.
+constexpr int kPlacedLifetimeInCalls = 4;
+constexpr Duration kLongestPlacedLifetime = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -74,6 +78,15 @@ void Guesser::NoteAttempt(bool was_overtaken, Duration took, std::size_t rows) {
   }
 }
 
+void Guesser::NoteBusyLock(Duration took) {
+  NoteAttempt(/*was_overtaken=*/true, took, kRowsOfABusyWriter);
+}
+
+void Guesser::NotePlacedCall(Duration took) {
+  MutexLock lock(mutex_);
+  slow_call_ = std::max(std::min(took, kLongestPlacedLifetime), slow_call_ * 7 / 8);
+}
+
 void Guesser::NoteLockedAttempt(bool was_overtaken, Duration took) {
   const Duration now = SystemClock().SinceBoot();
   MutexLock lock(mutex_);
@@ -117,7 +130,10 @@ std::optional<Guess> Guesser::Latest() const {
   }
   // The estimate is as wide as a round trip is long.
   const std::chrono::microseconds trip(clock_.Latest(now).micros - clock_.Earliest(now).micros);
-  return Guess{*ends_, clock_, lifetime_ + trip};
+  const Duration of_recent_calls =
+      std::min(kPlacedLifetimeInCalls * slow_call_, kLongestPlacedLifetime);
+  return Guess{*ends_, clock_, lifetime_ + trip,
+               std::max<Duration>(lifetime_ + trip, of_recent_calls)};
 }
 
 }  // namespace engine::postgres::inline libhalo

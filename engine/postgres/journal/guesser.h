@@ -20,6 +20,8 @@ struct Guess {
   AllTails ends;
   ClockEstimate clock;
   Duration lifetime = {};  // A transaction on this guess expires that long after its time.
+  // The same for a placed call. Others' commits do not spoil that, so it may wait for longer.
+  Duration placed_lifetime = {};
 };
 
 class Guesser {
@@ -37,7 +39,12 @@ class Guesser {
   void SawClock(const Origin& origin, const ClockSample& sample);
   // Notes whether another writer came first, in a transaction that took this long.
   void NoteAttempt(bool was_overtaken, Duration took, std::size_t rows = 0);
-  // The same for a transaction that read under the lock. It can only prolong or end a contention.
+  // Notes a transaction that gave up its wait for the lock after this long.
+  void NoteBusyLock(Duration took);
+  // Notes how long a placed call took, whatever its outcome.
+  void NotePlacedCall(Duration took);
+  // Works as NoteAttempt for a transaction that read under the lock. It can only prolong or end a
+  // contention.
   void NoteLockedAttempt(bool was_overtaken, Duration took);
 
   Tx last_tx() const;
@@ -56,7 +63,8 @@ class Guesser {
   Origin clock_origin_ ABSL_GUARDED_BY(mutex_);
   ClockEstimate clock_ ABSL_GUARDED_BY(mutex_);
   Duration sampled_at_ ABSL_GUARDED_BY(mutex_) = {};
-  int overtaken_ ABSL_GUARDED_BY(mutex_) = 0;  // Attempts in a row.
+  int overtaken_ ABSL_GUARDED_BY(mutex_) = 0;        // Attempts in a row.
+  Duration slow_call_ ABSL_GUARDED_BY(mutex_) = {};  // It fades with each quicker placed call.
   Duration contended_until_ ABSL_GUARDED_BY(mutex_) = {};
 };
 

@@ -92,6 +92,10 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
       return is_done ? OptimisticOutcome{UnknownOutcome(reply.warnings().front())} : Missed();
     }
     if (!is_done && reply.IsNull(0, kFoundTails)) {
+      // Otherwise every later batch would wait twice in the same queue, first with its guess.
+      if (replied - sent >= guess_.lifetime) {
+        context_.guesser.NoteBusyLock(replied - sent);
+      }
       return Missed();
     }
     context_.guesser.SawClock(origin(), {sent, reply.Time(0, kAppendClock), replied});

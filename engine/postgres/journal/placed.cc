@@ -47,11 +47,14 @@ class PostgresPlacedTransaction final : public PlacedTransaction {
     }
     const Duration sent = SystemClock().SinceBoot();
     view_tx_ = placing.view_tx;
-    expires_ = std::min(LaterBy(guess_.clock.Latest(sent), guess_.lifetime),
+    // The other half is left for another call, or for finding out what has become of this one.
+    lifetime_ = std::min(guess_.placed_lifetime, deadline.Remaining() / 2);
+    expires_ = std::min(LaterBy(guess_.clock.Latest(sent), lifetime_),
                         guess_.clock.Earliest(sent + deadline.Remaining()));
     std::vector<Step> call;
     call.push_back({context_.statements.place, Arguments(*lease, placing, deadline)});
     const RunOutcome run = lease->Run(call, deadline);
+    context_.guesser.NotePlacedCall(SystemClock().SinceBoot() - sent);
     if (run.sqlstate == "2D000") {
       return {{CommitOutcome::Kind::kFailed, run.status}};  // The procedure may not commit at all.
     }
@@ -101,8 +104,8 @@ class PostgresPlacedTransaction final : public PlacedTransaction {
     Params params = PlaceParams(placing, call_id_);
     params.Time(guess_.ends.server_start).Int32(guess_.ends.journal_oid).Time(expires_);
     params.Bool(connection.must_be_synchronous()).Int64(connection.mark());
-    const std::int64_t lock_ms = std::clamp<std::int64_t>(
-        guess_.lifetime / std::chrono::milliseconds(1), 1, LimitsFor(deadline).lock_ms);
+    const std::int64_t lock_ms = std::clamp<std::int64_t>(lifetime_ / std::chrono::milliseconds(1),
+                                                          1, LimitsFor(deadline).lock_ms);
     AddRoutineSettings(connection, context_.statements, lock_ms, params);
     return params;
   }
@@ -116,15 +119,19 @@ class PostgresPlacedTransaction final : public PlacedTransaction {
       return {is_done ? UnknownOutcome(reply.warnings().front()) : NotPlaced()};
     }
     if (!is_done && reply.IsNull(0, kPlaceNews)) {
-      return {NotPlaced()};
+      return {.commit = NotPlaced(), .is_late = !reply.IsNull(0, kNewestTx)};
     }
     absl::StatusOr<LockedState> found = TakeFound(reply, placing.assumed.after, sent);
     if (!found.ok()) {
       return {is_done ? UnknownOutcome(MessageOf(found.status())) : NotPlaced()};
     }
+    // While others keep writing, a pinned batch of this process need not try a guess either.
+    const Tx own_end = is_done && !placing.rows.empty() ? placing.rows.back().tx : view_tx_;
+    context_.guesser.NoteAttempt(found->last_tx != own_end, SystemClock().SinceBoot() - sent);
+    const bool is_late = !is_done && found->now > expires_;
     return {
         is_done ? CommitOutcome{CommitOutcome::Kind::kCommitted, absl::OkStatus()} : NotPlaced(),
-        *std::move(found)};
+        *std::move(found), is_late};
   }
 
   absl::StatusOr<LockedState> TakeFound(const Result& reply, const Cursors& after,
@@ -149,6 +156,7 @@ class PostgresPlacedTransaction final : public PlacedTransaction {
   const Guess guess_;
   const std::int64_t call_id_ = context_.call_ids.Next();
   Tx view_tx_ = Tx::kBeforeFirst;
+  Duration lifetime_ = {};
   Timestamp expires_;  // The call commits nothing after this time on the server's clock.
 };
 

@@ -57,7 +57,7 @@ TEST_F(PlacedOutcomesTest, AConflictFailsAndBringsTheNews) {
   Call call(writer());
   ASSERT_OK(Place(other()));
   call.Add(kThings, "key", "").DependOn({.read_keys = {std::string("\0\0\0\3key", 7)}});
-  const auto [commit, found] = call.Commit();
+  const auto [commit, found, is_late] = call.Commit();
   EXPECT_EQ(commit.kind, Kind::kFailed);
   EXPECT_EQ(found.value().news.rows.size(), 1);
   EXPECT_EQ(LastTxOf(other()), Tx{2});
@@ -170,7 +170,8 @@ TEST_F(PlacedOutcomesTest, ARetryUnderTheLockMarksTheResponseThatItFinds) {
 
 TEST_F(PlacedOutcomesTest, APlacedRetryMarksTheResponseThatItFinds) {
   LeaveUnmarkedResponse();
-  const auto [commit, found] = Call(other()).Add(kThings, "key", "once").Keep(key_).Commit();
+  const auto [commit, found, is_late] =
+      Call(other()).Add(kThings, "key", "once").Keep(key_).Commit();
   EXPECT_EQ(commit.kind, Kind::kFailed);
   EXPECT_EQ(found.value().answers.size(), 1);
   EXPECT_EQ(found.value().news.rows.size(), 1);
