@@ -78,7 +78,11 @@ Pin Batch::FinalPin(const std::deque<PendingCommand>& left) const {
   if (std::cmp_greater(4 * std::ranges::count_if(left, waits), size())) {
     return Pin::kConflict;
   }
-  return rows().size() > kMaxPlacedRows || !dependencies_ ? Pin::kOther : plan_.pin;
+  const bool is_small =
+      rows().size() <= kMaxPlacedRows && dependencies_ &&
+      dependencies_->read_prefixes.size() <= kMaxPlacedPrefixes &&
+      dependencies_->read_keys.size() + dependencies_->read_facts.size() <= kMaxPlacedReads;
+  return is_small ? plan_.pin : Pin::kOther;
 }
 
 bool Batch::NotePin(Pin pin) {

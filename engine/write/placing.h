@@ -20,6 +20,9 @@ using Describe = std::function<void(const Footprint&, const View&, Dependencies&
 
 // The database checks a placed batch row by row, while it holds the lock.
 inline constexpr std::size_t kMaxPlacedRows = 1000;
+// It also compares each newer row with all that the batch has read.
+inline constexpr std::size_t kMaxPlacedPrefixes = 100;
+inline constexpr std::size_t kMaxPlacedReads = 2000;  // Keys and facts count together.
 
 // All times are those of Clock::SinceBoot.
 class PlacingPolicy {
