@@ -81,8 +81,9 @@ class PostgresEngine final : public Engine {
               direct_.RefreshUrl();
             },
             shutdown_),
-        notifier_(options.wake_ups ? std::make_unique<Notifier>([this] { return Notify(); })
-                                   : nullptr),
+        notifier_(options.wake_ups
+                      ? std::make_unique<Notifier>(std::bind_front(&PostgresEngine::Notify, this))
+                      : nullptr),
         journal_(catalogue_, statements_, pool_, lives_, notifier_.get(), options.request_timeout,
                  kLifetimeInPauses * options.streak_pause),
         key_value_(statements_, pool_, lives_, options.request_timeout),
@@ -118,9 +119,7 @@ class PostgresEngine final : public Engine {
       backend.connect = [this](Deadline deadline) { return Connect(direct_, deadline); };
     }
     backend.check = std::bind_front(&PostgresEngine::CheckIsCurrent, this);
-    backend.notify = [this] { notifier_->Request(); };
-    backend.is_own = [this](int pid) { return pid == notifying_pid_; };
-    return std::make_unique<Listener>(std::move(backend), target, stats_);
+    return std::make_unique<Listener>(std::move(backend), *notifier_, target, stats_);
   }
 
   absl::StatusOr<bool> RaiseBarrier(Deadline deadline) override {
@@ -168,12 +167,17 @@ class PostgresEngine final : public Engine {
     return CheckIncarnation({connection, statements_, lives_, deadline}, origin);
   }
 
-  absl::Status Notify() {
+  absl::Status Notify(const WakeUp& news) {
     const Deadline deadline = Deadline::After(kNotifyTimeout);
     ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kReady, deadline));
-    // Behind a pooler one server process sends the notifications of several replicas.
-    notifying_pid_ = lease->pooled() ? 0 : lease->backend_pid();
-    RETURN_IF_ERROR(lease->Run({{kNotifySql, {}}}, deadline).status);
+    if (news.origin.id.empty()) {
+      RETURN_IF_ERROR(lease->Run({{kNotifySql, {}}}, deadline).status);
+    } else {
+      RETURN_IF_ERROR(lease->Prepare({&statements_.notify}, deadline));
+      const Step naming{statements_.notify,
+                        Params().Text(news.origin.id).Int64(Signed(Raw(news.tx)))};
+      RETURN_IF_ERROR(lease->Run({naming}, deadline).status);
+    }
     ++stats_->wake_ups_sent;
     return absl::OkStatus();
   }
@@ -189,7 +193,6 @@ class PostgresEngine final : public Engine {
   const Statements statements_;
   Lives lives_;
   Pool pool_;
-  std::atomic<int> notifying_pid_ = 0;
   const std::unique_ptr<Notifier> notifier_;  // Null: wake-ups are off.
   PostgresJournal journal_;
   PostgresKeyValue key_value_;

@@ -13,16 +13,37 @@ Lane::Lane(Journal& journal, std::unique_ptr<Follower> follower, CoalescerOption
                    }
                  }}) {}
 
-void Lane::Wake() {
-  if (wakes_->fetch_add(1) > 0) {
+void Lane::Wake(const WakeUp& news) {
+  if (const ViewPtr view = Last(); view->origin && WakeUp{*view->origin, view->tx}.Covers(news)) {
     return;
   }
+  {
+    const MutexLock lock(wakes_->mutex);
+    if (std::exchange(wakes_->is_asking, true)) {
+      wakes_->meanwhile = wakes_->meanwhile.value_or(news).With(news);
+      return;
+    }
+  }
   coalescer_.JoinUnproven([this, wakes = wakes_](const absl::StatusOr<ViewPtr>& view) {
+    std::optional<WakeUp> later;
+    {
+      const MutexLock lock(wakes->mutex);
+      wakes->is_asking = false;
+      later.swap(wakes->meanwhile);
+    }
     // A later call may stand for a commit that this catch-up did not see.
-    if (wakes->exchange(0) > 1 && view.ok()) {
-      Wake();
+    if (later && view.ok()) {
+      Wake(*later);
     }
   });
+}
+
+bool Lane::IsFallingBehind() {
+  constexpr std::uint64_t kFarInTransactions = 20;
+  const Tx seen = Last()->tx;
+  const Tx before = std::exchange(last_seen_, seen);
+  return std::exchange(was_moving_, Raw(seen) >= Raw(before) + kFarInTransactions) &&
+         seen == before;
 }
 
 }  // namespace engine::inline libhalo

@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "engine/backend/wake_up.h"
 #include "engine/read/coalescer.h"
 #include "engine/state/rebuilder.h"
 
@@ -14,9 +15,15 @@ class Lane {
   Lane(Journal& journal, std::unique_ptr<Follower> follower, CoalescerOptions options,
        std::function<void()> refolded = {});
 
-  // Asks for a catch-up that no request waits for. However often it is called, it takes one place
-  // in the queue of readers. A failed catch-up is not repeated.
-  void Wake();
+  // Asks for a catch-up that no request waits for, unless the view has what `news` names. However
+  // often it is called, it takes one place in the queue of readers. A failed catch-up is not
+  // repeated.
+  void Wake(const WakeUp& news = {});
+
+  // Returns whether the view moved far between the last two calls, and has stood still since. The
+  // journal is then likely to be busy, and the next request would have to fold a backlog. One
+  // thread calls it, at regular times.
+  bool IsFallingBehind();
 
   // The last view; nobody is asked.
   ViewPtr Last() const { return follower_->view(); }
@@ -30,9 +37,17 @@ class Lane {
   Coalescer& coalescer() { return coalescer_; }
 
  private:
+  struct Wakes {
+    Mutex mutex;
+    bool is_asking ABSL_GUARDED_BY(mutex) = false;
+    std::optional<WakeUp> meanwhile ABSL_GUARDED_BY(mutex);
+  };
+
   std::unique_ptr<Follower> follower_;
-  // Calls of Wake that no catch-up has answered yet. A refused reader can outlive the lane.
-  const std::shared_ptr<std::atomic<int>> wakes_ = std::make_shared<std::atomic<int>>(0);
+  const std::shared_ptr<Wakes> wakes_ =
+      std::make_shared<Wakes>();  // A reader can outlive the lane.
+  Tx last_seen_ = follower_->view()->tx;
+  bool was_moving_ = false;
   Coalescer coalescer_;
   Rebuilder rebuilder_;  // Uses both.
 };

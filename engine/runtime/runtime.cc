@@ -118,10 +118,7 @@ Runtime::Runtime(Engine& engine, Parts parts, const RuntimeSetup& setup)
       heartbeat_(engine.presence(), proof_, {&main_.follower(), &audit_.follower()},
                  HeartbeatOptionsOf(setup)),
       background_("background", look_interval_, [this] { LookAtStore(); }),
-      wake_ups_(
-          engine.SubscribeToWakeUps({.catch_up = [this] { main_.Wake(); },
-                                     .has_watchers = setup.has_watchers,
-                                     .gets_news = [this] { return committer_.IsPlacing(); }})),
+      wake_ups_(engine.SubscribeToWakeUps(WakeUpTargetOf(setup))),
       snapshots_(std::move(parts.snapshots)) {
   if (snapshots_ != nullptr) {
     snapshots_->Start(engine.journal());
@@ -162,6 +159,16 @@ HeartbeatOptions Runtime::HeartbeatOptionsOf(const RuntimeSetup& setup) {
   }
   options.roster = &roster_;
   return options;
+}
+
+WakeUpTarget Runtime::WakeUpTargetOf(const RuntimeSetup& setup) {
+  WakeUpTarget target{.catch_up = [this](const WakeUp& news) { main_.Wake(news); },
+                      .has_watchers = setup.has_watchers,
+                      .listens_on_demand = setup.listens_on_demand};
+  if (setup.listens_on_demand) {
+    target.is_falling_behind = [this] { return main_.IsFallingBehind(); };
+  }
+  return target;
 }
 
 Compaction& Runtime::StartMaintenance(const CompactionOptions& options) {

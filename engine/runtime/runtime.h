@@ -67,6 +67,8 @@ struct RuntimeSetup {
   std::function<absl::Status(Follower& main, Follower& audit)> after_replay;
   std::function<void()> on_rebuilt;  // Optional; must not block.
   std::function<bool()> has_watchers;
+  // Whatever needs the commits of others quickly then has to call Runtime::WantWakeUps.
+  bool listens_on_demand = false;
 };
 
 // Thread-safe.
@@ -119,6 +121,13 @@ class Runtime {
   // How often this replica has found a stream with another history.
   std::uint64_t history_changes();
 
+  // Works as WakeUpSubscription::Want.
+  void WantWakeUps() {
+    if (wake_ups_ != nullptr) {
+      wake_ups_->Want();
+    }
+  }
+
   // Runs `task` after the next look at the store in the background, on its thread: for what waits
   // for the store to come to know something. It must not block. Dropped when the store ends.
   void AfterNextLook(std::function<void()> task);
@@ -141,6 +150,7 @@ class Runtime {
   CoalescerOptions CoalescerOptionsOf(const RuntimeSetup& setup);
   CommitterOptions CommitterOptionsOf(const RuntimeSetup& setup);
   HeartbeatOptions HeartbeatOptionsOf(const RuntimeSetup& setup);
+  WakeUpTarget WakeUpTargetOf(const RuntimeSetup& setup);
   bool IsOwnStore() const { return main_.Last()->refusal.ok(); }
   void LookAtStore();
 

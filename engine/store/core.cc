@@ -126,6 +126,7 @@ void StoreCore::AfterChange(const std::vector<Stream>& streams, const View& seen
                        [&lane, id, end] { return lane.Last()->Find(id)->digest != end; }});
   }
   timers_.Add(timers_.NewKey(deadline), std::move(then), std::move(changes), stop);
+  runtime_->WantWakeUps();
 }
 
 absl::Status CheckHealthy(const View& view) {

@@ -124,14 +124,23 @@ class LongReadCall final : public Call {
   std::optional<absl::Status> result_ ABSL_GUARDED_BY(mutex_);
 };
 
+// A process that reads without asking relies on wake-ups to keep its view close to the journal.
+void WantWakeUpsIfCached(StoreCore& core, const FetchRequest& request) {
+  if (request.freshness == Freshness::kCached) {
+    core.runtime().WantWakeUps();
+  }
+}
+
 }  // namespace
 
 void Fetch(StoreCore& core, FetchRequest request, Store::Callback<absl::StatusOr<Fetched>> done) {
+  WantWakeUpsIfCached(core, request);
   const std::stop_token stop = request.stop;
   std::make_shared<FetchCall>(core, std::move(request), std::move(done))->Start(stop);
 }
 
 absl::StatusOr<Fetched> FetchAndWait(StoreCore& core, FetchRequest request) {
+  WantWakeUpsIfCached(core, request);
   // A cached read must not take the mutex of the timers, which all threads share.
   if (request.freshness == Freshness::kCached && !request.read_records &&
       !core.timers().is_stopped()) {

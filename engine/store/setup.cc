@@ -103,6 +103,7 @@ RuntimeSetup StoreCore::MakeSetup() {
                : CheckHealthy(*view);
   };
   setup.has_watchers = [this] { return timers_.has_conditions(); };
+  setup.listens_on_demand = true;
   return setup;
 }
 

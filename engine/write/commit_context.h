@@ -13,8 +13,8 @@
 
 namespace engine::inline libhalo {
 
-// A Committer owns it. Other threads than the committer's use only the options, the queue,
-// PlacingPolicy::IsPlacing, and what the mutex guards.
+// A Committer owns it. Other threads than the committer's use only the options, the queue, and
+// what the mutex guards.
 struct CommitContext {
   Journal& journal;
   Follower& follower;

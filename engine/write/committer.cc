@@ -90,10 +90,6 @@ bool Committer::HasPlaceFor(std::string_view tenant) const {
   return context_->queue.HasPlaceFor(tenant);
 }
 
-bool Committer::IsPlacing() const {
-  return context_->policy.IsPlacing(context_->options.clock->SinceBoot());
-}
-
 void Committer::SetAuditDamage(absl::Status damage) {
   MutexLock lock(context_->mutex);
   context_->audit_damage = std::move(damage);

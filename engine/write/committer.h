@@ -86,9 +86,6 @@ class Committer {
   // Returns whether the queue would take a command of this tenant that is not urgent.
   bool HasPlaceFor(std::string_view tenant) const;
 
-  // Returns whether a batch was placed a moment ago. The reply to such a batch has all news.
-  bool IsPlacing() const;
-
   // Reports damage in audit entries that were folded earlier. The audit takes no entries until this
   // is called with Ok.
   void SetAuditDamage(absl::Status damage);

@@ -70,7 +70,8 @@ void SendPlaced(CommitContext& context, PlacedTransaction& transaction, Batch& b
     CatchUpFully(context.journal, context.follower, batch.EarliestDeadline()).IgnoreError();
   }
   if (last_tx && !batch.empty()) {
-    context.policy.NotePlaced(*last_tx, batch.size(), context.options.clock->SinceBoot());
+    context.policy.NoteCommit(Tx{Raw(*last_tx) - batch.size() + 1}, *last_tx,
+                              context.options.clock->SinceBoot());
     batch.NotePlace(*last_tx);
     // A call costs the database far more than a row, so the writers that come back share the next.
     const std::size_t expected = context.queue.waiting() + batch.size();

@@ -8,8 +8,6 @@ namespace {
 
 constexpr Duration kOtherWritersTime = std::chrono::seconds(1);
 constexpr Duration kPlacingPause = std::chrono::milliseconds(50);
-// A busy process places its next batch within this time.
-constexpr Duration kBusyWriterTime = std::chrono::milliseconds(20);
 
 }  // namespace
 
@@ -20,11 +18,6 @@ void PlacingPolicy::NoteCommit(Tx first, Tx last, Duration now) {
 
 void PlacingPolicy::NoteConflicts(Duration now) {
   paused_until_ = now + kPlacingPause;
-}
-
-void PlacingPolicy::NotePlaced(Tx last, std::size_t writes, Duration now) {
-  NoteCommit(Tx{Raw(last) - writes + 1}, last, now);
-  placing_until_ = now + kBusyWriterTime;
 }
 
 void PlacingPolicy::NoteJournal(Tx newest, Duration now) {

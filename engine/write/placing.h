@@ -4,7 +4,6 @@
 
 #pragma once
 
-#include <atomic>
 #include <functional>
 #include <optional>
 
@@ -31,21 +30,16 @@ class PlacingPolicy {
   void NoteJournal(Tx newest, Duration now);
   // Notes a commit of this process.
   void NoteCommit(Tx first, Tx last, Duration now);
-  // The same for so many writes that were placed.
-  void NotePlaced(Tx last, std::size_t writes, Duration now);
   // Notes that writes keep conflicting, so that placing them is not worth trying for a while.
   void NoteConflicts(Duration now);
 
   bool HasOtherWriters(Duration now) const { return now < has_others_until_; }
   bool IsPausedByConflicts(Duration now) const { return now < paused_until_; }
-  // Returns whether a batch was placed just before `now`. Any thread may call this function.
-  bool IsPlacing(Duration now) const { return now < placing_until_.load(); }
 
  private:
   std::optional<Tx> known_;  // The journal has had this transaction.
   Duration has_others_until_ = {};
   Duration paused_until_ = {};
-  std::atomic<Duration> placing_until_ = Duration();
 };
 
 }  // namespace engine::inline libhalo

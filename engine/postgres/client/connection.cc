@@ -497,16 +497,16 @@ absl::Status Connection::FinishCopy(Deadline deadline) {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::vector<int>> Connection::WaitForNotifications(Deadline deadline,
-                                                                  int interrupt) {
-  std::vector<int> senders;
+absl::StatusOr<std::vector<std::string>> Connection::WaitForNotifications(Deadline deadline,
+                                                                          int interrupt) {
+  std::vector<std::string> payloads;
   while (!closed_) {
     while (PGnotify* notification = PQnotifies(raw_)) {
-      senders.push_back(notification->be_pid);
+      payloads.emplace_back(notification->extra);
       PQfreemem(notification);
     }
-    if (!senders.empty() || !WaitForSocket(raw_, POLLIN, deadline, interrupt)) {
-      return senders;
+    if (!payloads.empty() || !WaitForSocket(raw_, POLLIN, deadline, interrupt)) {
+      return payloads;
     }
     if (!ConsumeInput(raw_)) {
       break;

@@ -103,9 +103,9 @@ class Connection {
   absl::Status PutCopyData(std::string_view bytes, Deadline deadline);
   absl::Status EndCopy(Deadline deadline);
 
-  // Waits for notifications and returns the process id of each sender. Returns none, and stays
-  // open, when the deadline passes or the descriptor `interrupt` becomes readable.
-  absl::StatusOr<std::vector<int>> WaitForNotifications(Deadline deadline, int interrupt);
+  // Waits for notifications and returns their payloads. Returns none, and stays open,
+  // when the deadline passes or the descriptor `interrupt` becomes readable.
+  absl::StatusOr<std::vector<std::string>> WaitForNotifications(Deadline deadline, int interrupt);
 
   // Runs `body` with libpqxx, and turns what it throws into a status. It has no deadline, but the
   // limits of silence apply.

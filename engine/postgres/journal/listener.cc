@@ -1,6 +1,6 @@
 #include "engine/postgres/journal/listener.h"
 
-#include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -17,6 +17,8 @@ namespace engine::postgres::inline libhalo {
 namespace {
 
 constexpr Duration kWakePollInterval = std::chrono::milliseconds(20);
+constexpr Duration kUnwantedPollInterval = std::chrono::milliseconds(50);
+constexpr Duration kDemandInterval = std::chrono::seconds(3);
 // A dead connection is as quiet as an idle one, so a quiet one is checked this often.
 constexpr Duration kListenCheckInterval = std::chrono::seconds(1);
 constexpr Duration kListenTimeout = std::chrono::seconds(2);
@@ -25,8 +27,10 @@ constexpr Duration kLongestListenPause = std::chrono::seconds(5);
 
 }  // namespace
 
-Listener::Listener(ListenerBackend backend, WakeUpTarget target, std::shared_ptr<Stats> stats)
+Listener::Listener(ListenerBackend backend, Notifier& notifier, WakeUpTarget target,
+                   std::shared_ptr<Stats> stats)
     : backend_(std::move(backend)),
+      notifier_(notifier),
       target_(std::move(target)),
       stats_(std::move(stats)),
       stop_event_(eventfd(0, EFD_CLOEXEC)) {
@@ -47,20 +51,41 @@ Listener::~Listener() {
   poll_thread_.Join();
 }
 
+void Listener::Want() {
+  if (!is_asked_.load()) {
+    MutexLock lock(mutex_);
+    is_asked_ = is_wanted_ = true;
+    changed_.SignalAll();
+  }
+}
+
+bool Listener::IsStillWanted() {
+  if (!target_.listens_on_demand || is_asked_.exchange(false) || target_.has_watchers()) {
+    return true;
+  }
+  MutexLock lock(mutex_);
+  is_wanted_ = is_asked_;
+  return is_wanted_;
+}
+
 void Listener::ListenUntilStopped() {
   Duration pause = Duration::zero();
-  while (Sleep(pause)) {
+  bool is_expected = false;  // The last connection ended without a fault.
+  while (Sleep(pause) && WaitUntilWanted()) {
     const absl::StatusOr<std::unique_ptr<Connection>> connection = Subscribe();
     absl::Status failure = connection.status();
     if (connection.ok()) {
       pause = Duration::zero();
-      Log(Severity::kInfo, "wake-ups arrive by notification");
-      target_.catch_up();  // Notifications from before the LISTEN are lost.
+      if (!is_expected) {
+        Log(Severity::kInfo, "wake-ups arrive by notification");
+      }
+      target_.catch_up({});  // Notifications from before the LISTEN are lost.
       SetListening(true);
       failure = Receive(**connection);
       SetListening(false);
     }
-    if (failure.ok()) {
+    is_expected = failure.ok();
+    if (is_expected) {
       continue;
     }
     if (pause == Duration::zero() && !IsStopping()) {
@@ -76,11 +101,11 @@ absl::StatusOr<std::unique_ptr<Connection>> Listener::Subscribe() {
   const Deadline deadline = Deadline::After(kListenTimeout);
   ASSIGN_OR_RETURN(std::unique_ptr<Connection> connection, backend_.connect(deadline));
   RETURN_IF_ERROR(connection->Run({{kListenSql, {}}}, deadline).status);
-  backend_.notify();
+  notifier_.Request({});
   ASSIGN_OR_RETURN(
-      const std::vector<int> senders,
+      const std::vector<std::string> payloads,
       connection->WaitForNotifications(Deadline::After(kListenTimeout), stop_event_.get()));
-  if (GUARD_AGAINST("postgres.listen-delivers", senders.empty())) {
+  if (GUARD_AGAINST("postgres.listen-delivers", payloads.empty())) {
     return absl::UnavailableError(
         "the connection accepts LISTEN but delivers no notifications, as a pooler in transaction "
         "mode does");
@@ -88,46 +113,48 @@ absl::StatusOr<std::unique_ptr<Connection>> Listener::Subscribe() {
   return connection;
 }
 
-// Returns no error if the listener is stopping, or if the connection is to be replaced.
+// Returns no error if the listener is stopping, or if the connection is to be closed or replaced.
 absl::Status Listener::Receive(Connection& connection) {
-  for (;;) {
+  for (Deadline next_demand = Deadline::After(kDemandInterval);;) {
     ASSIGN_OR_RETURN(
-        const std::vector<int> senders,
+        const std::vector<std::string> payloads,
         connection.WaitForNotifications(Deadline::After(kListenCheckInterval), stop_event_.get()));
     if (IsStopping() || connection.HasOldLogin()) {
       return absl::OkStatus();
     }
-    if (senders.empty()) {
+    if (payloads.empty()) {
       RETURN_IF_ERROR(backend_.check(connection, Deadline::After(kListenTimeout)));
-    } else if (!std::ranges::all_of(senders, backend_.is_own)) {
-      RETURN_IF_ERROR(PauseWhileNeedless(connection));
-      target_.catch_up();
     }
-    stats_->wake_ups_received += senders.size();
+    HandOn(payloads);
+    if (next_demand.HasPassed()) {
+      if (!IsStillWanted()) {
+        return absl::OkStatus();
+      }
+      next_demand = Deadline::After(kDemandInterval);
+    }
   }
 }
 
-// A notification wakes the server process of each listener, so a needless one does not even listen.
-absl::Status Listener::PauseWhileNeedless(Connection& connection) {
-  const auto is_needless = [this] {
-    return target_.gets_news && target_.gets_news() && !target_.has_watchers();
-  };
-  if (!is_needless()) {
-    return absl::OkStatus();
+void Listener::HandOn(const std::vector<std::string>& payloads) {
+  std::optional<WakeUp> news;
+  for (const std::string& payload : payloads) {
+    if (const WakeUp heard = ParseWakeUp(payload); notifier_.Hear(heard)) {
+      news = news.value_or(heard).With(heard);
+    }
   }
-  RETURN_IF_ERROR(connection.Run({{kUnlistenSql, {}}}, Deadline::After(kListenTimeout)).status);
-  while (Sleep(kWakePollInterval) && is_needless() && !connection.HasOldLogin()) {
+  if (news) {
+    target_.catch_up(*news);
   }
-  return connection.Run({{kListenSql, {}}}, Deadline::After(kListenTimeout)).status;
+  stats_->wake_ups_received += payloads.size();
 }
 
 void Listener::PollUntilStopped() {
-  while (WaitWhileListening()) {
-    if (GUARD_AGAINST("postgres.wake-poll", target_.has_watchers())) {
+  while (WaitForNextPoll()) {
+    const bool is_falling_behind = target_.is_falling_behind && target_.is_falling_behind();
+    if (GUARD_AGAINST("postgres.wake-poll", target_.has_watchers()) || is_falling_behind) {
       ++stats_->wake_ups_polled;
-      target_.catch_up();
+      target_.catch_up({});
     }
-    Sleep(kWakePollInterval);
   }
 }
 
@@ -152,12 +179,26 @@ bool Listener::Sleep(Duration time) {
   return !is_stopping_;
 }
 
-bool Listener::WaitWhileListening() {
+bool Listener::WaitUntilWanted() {
   MutexLock lock(mutex_);
-  while (!is_stopping_ && is_listening_) {
+  while (!is_stopping_ && !is_wanted_) {
     changed_.Wait(mutex_);
   }
   return !is_stopping_;
+}
+
+bool Listener::WaitForNextPoll() {
+  const Deadline if_wanted = Deadline::After(kWakePollInterval);
+  const Deadline if_unwanted = Deadline::After(kUnwantedPollInterval);
+  MutexLock lock(mutex_);
+  while (!is_stopping_) {
+    const Deadline next = is_wanted_ ? if_wanted : if_unwanted;
+    if (!is_listening_ && next.HasPassed()) {
+      return true;
+    }
+    changed_.WaitUntil(mutex_, is_listening_ ? Deadline::Infinite() : next);
+  }
+  return false;
 }
 
 }  // namespace engine::postgres::inline libhalo

@@ -64,9 +64,8 @@ class PostgresOptimisticTransaction final : public OptimisticTransaction {
     const RunOutcome run = lease_->Collect(deadline);
     OptimisticOutcome outcome =
         run.results.empty() ? OutcomeOfError(run) : Conclude(run.results[0], assumed, rows, sent);
-    if (outcome.commit.kind != CommitOutcome::Kind::kFailed && !rows.empty() &&
-        context_.notifier != nullptr) {
-      context_.notifier->Request();  // An unknown outcome may be a commit too.
+    if (!rows.empty()) {
+      context_.WakeOthers(outcome.commit, {origin(), rows.back().tx});
     }
     return outcome;
   }

@@ -62,9 +62,9 @@ class PostgresPlacedTransaction final : public PlacedTransaction {
     PlacedOutcome outcome = run.results.empty()
                                 ? PlacedOutcome{UnknownOutcome(MessageOf(run.status))}
                                 : Conclude(*lease, run.results[0], placing, sent);
-    if (outcome.commit.kind != CommitOutcome::Kind::kFailed && !placing.rows.empty() &&
-        context_.notifier != nullptr) {
-      context_.notifier->Request();
+    if (!placing.rows.empty()) {
+      context_.WakeOthers(outcome.commit,
+                          {origin(), outcome.found ? outcome.found->last_tx : Tx()});
     }
     return outcome;
   }

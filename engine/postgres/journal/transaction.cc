@@ -87,6 +87,12 @@ void WriteContext::NoteCommit(const Origin& origin, Tx last_tx, std::span<const 
   guesser.SawRows(origin, rows);
 }
 
+void WriteContext::WakeOthers(const CommitOutcome& outcome, const WakeUp& commit) const {
+  if (notifier != nullptr && outcome.kind != CommitOutcome::Kind::kFailed) {
+    notifier->Request(outcome.kind == CommitOutcome::Kind::kCommitted ? commit : WakeUp());
+  }
+}
+
 absl::StatusOr<std::unique_ptr<PostgresTransaction>> PostgresTransaction::Begin(
     const WriteContext& context, Pool::Lease lease, const Question* question, Deadline deadline) {
   std::unique_ptr<PostgresTransaction> transaction(
@@ -364,8 +370,8 @@ CommitOutcome PostgresTransaction::Commit(Deadline deadline) {
         RefusesOnlyTheAudit()) {
       outcome.why = WithReason(Reason::kAuditUnavailable, outcome.why);
     }
-  } else if (context_.notifier != nullptr && !GUARD("postgres.notify", rows_.empty())) {
-    context_.notifier->Request();  // An unknown outcome may be a commit too.
+  } else if (!GUARD("postgres.notify", rows_.empty())) {
+    context_.WakeOthers(outcome, {ends_.origin, rows_.back().tx});
   }
   if (outcome.kind == CommitOutcome::Kind::kCommitted) {
     context_.NoteCommit(ends_.origin, ends_.last_tx, rows_, waits_for_standby, began_);

@@ -40,6 +40,8 @@ struct WriteContext {
   // `sent` is a boot time from before the commit.
   void NoteCommit(const Origin& origin, Tx last_tx, std::span<const Record> rows,
                   bool waited_for_standby, Duration sent) const;
+  // Announces a commit of rows, unless it has failed. An unknown outcome names no transaction.
+  void WakeOthers(const CommitOutcome& outcome, const WakeUp& commit) const;
 };
 
 CommitOutcome UnknownOutcome(std::string_view why);

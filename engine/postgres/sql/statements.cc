@@ -348,6 +348,11 @@ constexpr std::string_view kFenceJudgeSql =
     "  with ordinality f(name, holder, token, ordinal)"
     " left join @SCHEMA@.halo_leases l on l.name = f.name";
 
+constexpr std::string_view kNamingNotifySql =
+    "select pg_catalog.pg_notify('halo_journal', pg_catalog.concat($1::text, ' ', "
+    "greatest($2::int8,"
+    " (select d.tx from @SCHEMA@.halo_durable d order by d.tx desc limit 1))))";
+
 std::string Quote(const std::string& name) {
   std::string quoted = "\"";
   for (const char c : name) {
@@ -486,6 +491,7 @@ Statements::Statements(const std::string& schema_name)
   timed_ping = {"", ping.sql + ForSchema(", pg_catalog.transaction_timestamp(), @NOW@", quoted)};
   standby_ping = {"", ping.sql + ", " + std::string(kStandbyNamesSql)};
   last_tx = {"", ForSchema(kLastTxSql, quoted)};
+  notify = {"halo_notify", ForSchema(kNamingNotifySql, quoted)};
   SetRoutines(quoted);
   SetLeases(quoted);
   SetKeyValue(quoted);

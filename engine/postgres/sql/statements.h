@@ -96,7 +96,6 @@ inline constexpr Setting kPins[] = {{"enable_indexscan", "on"},
 std::string NoTransactionTimeoutSql(std::string_view local);
 
 inline const Statement& kListenSql = *new Statement{"", "listen halo_journal"};
-inline const Statement& kUnlistenSql = *new Statement{"", "unlisten halo_journal"};
 inline const Statement& kNotifySql = *new Statement{"", "notify halo_journal"};
 
 // Returns the statement that limits a transaction of simple queries whose client has stalled.
@@ -192,6 +191,7 @@ struct Statements {
   Statement timed_ping;    // As `ping`, then when the transaction began, and the time.
   Statement standby_ping;  // It adds synchronous_standby_names to `ping`.
   Statement last_tx;
+  Statement notify;    // $1 origin, $2 tx. It names the highest mark instead, if that is higher.
   Statement location;  // As Presence::ReadLocation.
 
   EpochStatements epochs;
