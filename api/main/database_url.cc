@@ -144,6 +144,7 @@ absl::StatusOr<UrlReader> UrlOfParts(const Settings& settings) {
 absl::StatusOr<engine::postgres::Options> ReadOptions(const Settings& settings, UrlReader url) {
   engine::postgres::Options options;
   options.application_name = "halo-server";
+  options.conn_max_idle_time = std::chrono::minutes(1);
   ASSIGN_OR_RETURN(options.url, url());
   options.read_url = std::move(url);
   std::size_t pooler = 0;

@@ -38,7 +38,7 @@ struct Options {
   int max_idle_conns = 10;
   // Older connections are closed when they come back, or when they have been idle for too long.
   Duration conn_max_lifetime = std::chrono::minutes(5);
-  Duration conn_max_idle_time = std::chrono::minutes(1);
+  Duration conn_max_idle_time = std::chrono::seconds(3);
   // No call takes longer, whatever its deadline. Scans, imports and migrations may, but they fail
   // if the server is silent for this long and then answers no new connection.
   Duration request_timeout = std::chrono::seconds(30);

@@ -313,7 +313,10 @@ void Pool::GiveBack(Lane lane, Lane place, std::unique_ptr<Connection> connectio
   const Duration now = SystemClock().SinceBoot();
   MutexLock lock(mutex_);
   if (connection != nullptr && !connection->broken()) {
-    idle_[Index(KeeperOf(place))].push_back({std::move(connection), now});
+    // The flights keep only one for good. The second, which they seldom need, serves others too.
+    const bool is_spare = place == Lane::kFlight && !idle_[Index(Lane::kFlight)].empty();
+    idle_[Index(is_spare ? Lane::kShared : KeeperOf(place))].push_back(
+        {std::move(connection), now});
   } else if (connection != nullptr && lane == Lane::kFlight) {
     flight_broke_at_ = now;
   }
