@@ -19,6 +19,24 @@ bool IsNameCharacter(char c) {
 
 }  // namespace
 
+std::vector<absl::StatusOr<LeaseAnswer>> Leases::CallForAll(LeaseCall call,
+                                                            std::span<const Fence> terms,
+                                                            Duration ttl, Deadline deadline) {
+  std::vector<absl::StatusOr<LeaseAnswer>> answers;
+  for (const Fence& term : terms) {
+    if (call == LeaseCall::kAcquire) {
+      answers.push_back(Acquire(term.lease, term.holder, ttl, deadline));
+    } else if (call == LeaseCall::kRenew) {
+      answers.push_back(Renew(term, ttl, deadline));
+    } else if (const absl::Status released = Release(term, deadline); released.ok()) {
+      answers.emplace_back(LeaseAnswer());
+    } else {
+      answers.emplace_back(released);
+    }
+  }
+  return answers;
+}
+
 absl::Status CheckLease(const std::string& name, const std::string& holder) {
   if (name.empty() || name.size() > kMaxNameBytes || !std::ranges::all_of(name, IsNameCharacter)) {
     return absl::InvalidArgumentError(

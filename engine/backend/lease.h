@@ -11,7 +11,9 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
+#include <vector>
 
 #include <absl/status/status.h>
 #include <absl/status/statusor.h>
@@ -31,6 +33,8 @@ struct LeaseAnswer {
   Timestamp expires_at;
   Timestamp now;  // The store's clock when it judged.
 };
+
+enum class LeaseCall : std::uint8_t { kRenew, kRelease, kAcquire };
 
 // Thread-safe. Calls block on the store, at most until their deadline.
 //
@@ -59,6 +63,13 @@ class Leases {
   // Ends the term now, so that the next Acquire succeeds at once. The row and its token stay. Does
   // nothing when the term has ended already.
   virtual absl::Status Release(const Fence& term, Deadline deadline) = 0;
+
+  // Makes one of those three calls for each term, and returns their results in the same order. A
+  // backend may do that in one transaction. kAcquire ignores the tokens, and kRelease has an empty
+  // answer. REQUIRES for kAcquire: no lease is named twice.
+  virtual std::vector<absl::StatusOr<LeaseAnswer>> CallForAll(LeaseCall call,
+                                                              std::span<const Fence> terms,
+                                                              Duration ttl, Deadline deadline);
 };
 
 // What every backend checks first: kInvalidArgument as said above.

@@ -1,6 +1,7 @@
 #include "engine/leader/candidate.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -45,31 +46,37 @@ void Candidate::Observe(const LeaseAnswer& answer, Timestamp sent) {
   }
 }
 
-std::shared_ptr<Term> Candidate::TryToWin(const std::string& holder, Deadline deadline,
-                                          Duration& pause) {
-  pause = interval() / 10;
+void Candidate::TryToWin(const std::string& holder, OnCampaign done) {
   if (!MayLead()) {
-    return nullptr;
+    return done(nullptr, interval() / 10);
   }
-  const Timestamp sent_at = options_.clock->Now();
-  const Duration sent = options_.clock->SinceBoot();
-  const absl::StatusOr<LeaseAnswer> answer =
-      leases_.Acquire(options_.lease, holder, options_.ttl, deadline);
-  pause = interval() / 2 + Duration(options_.random->Below(interval().count() / 2 + 1));
+  const auto conclude = [this, holder, sent = Now(),
+                         done = std::move(done)](const absl::StatusOr<LeaseAnswer>& answer) {
+    if (answer.ok()) {
+      Observe(*answer, sent.at);
+    } else {
+      Log(Severity::kWarning, "could not campaign",
+          {{"lease", options_.lease}, {"why", MessageOf(answer.status())}});
+    }
+    if (!answer.ok() || !answer->held) {
+      return done(nullptr, PauseAfter(answer));
+    }
+    done(std::make_shared<Term>(Fence{options_.lease, holder, answer->token},
+                                sent.since_boot + SafePartOf(options_.ttl), *options_.clock),
+         {});
+  };
+  ask_(LeaseCall::kAcquire, {options_.lease, holder, 0}, conclude);
+}
+
+Duration Candidate::PauseAfter(const absl::StatusOr<LeaseAnswer>& answer) const {
+  const Duration pause =
+      interval() / 2 + Duration(options_.random->Below(interval().count() / 2 + 1));
   if (!answer.ok()) {
-    Log(Severity::kWarning, "could not campaign",
-        {{"lease", options_.lease}, {"why", MessageOf(answer.status())}});
-    return nullptr;
+    return pause;
   }
-  Observe(*answer, sent_at);
-  if (!answer->held) {
-    // If the present term ends soon, the next try comes just after that.
-    const Duration left = std::chrono::microseconds(answer->expires_at.micros - answer->now.micros);
-    pause = std::clamp(left + interval() / 30, interval() / 10, pause);
-    return nullptr;
-  }
-  return std::make_shared<Term>(Fence{options_.lease, holder, answer->token},
-                                sent + SafePartOf(options_.ttl), *options_.clock);
+  // If the present term ends soon, the next try comes just after that.
+  const Duration left = std::chrono::microseconds(answer->expires_at.micros - answer->now.micros);
+  return std::clamp(left + interval() / 30, interval() / 10, pause);
 }
 
 // The first renewal is counted from the request that won the term, however late this is called.
@@ -81,35 +88,42 @@ Deadline Candidate::Begin(const std::shared_ptr<Term>& term) const {
   return At(term->until() - SafePartOf(options_.ttl) + interval());
 }
 
-Deadline Candidate::Renew(Term& term, Deadline deadline) {
+void Candidate::Renew(const std::shared_ptr<Term>& term, std::function<void(Deadline)> done) {
   if (!MayLead()) {
-    term.End();
-    return Deadline::Infinite();
+    term->End();
+    return done(Deadline::Infinite());
   }
-  const Timestamp sent_at = options_.clock->Now();
-  const Duration sent = options_.clock->SinceBoot();
-  const absl::StatusOr<LeaseAnswer> answer = leases_.Renew(term.fence(), options_.ttl, deadline);
+  ask_(LeaseCall::kRenew, term->fence(),
+       [this, term, sent = Now(), done = std::move(done)](
+           const absl::StatusOr<LeaseAnswer>& answer) { done(NoteRenewal(*term, answer, sent)); });
+}
+
+Deadline Candidate::NoteRenewal(Term& term, const absl::StatusOr<LeaseAnswer>& answer, Sent sent) {
   if (!answer.ok()) {
     Log(Severity::kWarning, "could not renew the lease",
         {{"lease", options_.lease}, {"why", MessageOf(answer.status())}});
     return Deadline::After(interval() / 5, *options_.clock);
   }
-  Observe(*answer, sent_at);
+  Observe(*answer, sent.at);
   if (!GUARD("elector.lost", answer->held)) {
     Log(Severity::kWarning, "the lease was lost", {{"lease", options_.lease}});
     term.End();
     return Deadline::Infinite();
   }
-  term.Extend(sent + SafePartOf(options_.ttl));
-  return At(sent + interval());
+  term.Extend(sent.since_boot + SafePartOf(options_.ttl));
+  return At(sent.since_boot + interval());
 }
 
 // A lease that is not released expires, and until then nobody leads.
-void Candidate::Release(const Term& term, Deadline deadline) {
-  if (const absl::Status released = leases_.Release(term.fence(), deadline); !released.ok()) {
-    Log(Severity::kWarning, "could not give the lease up",
-        {{"lease", options_.lease}, {"why", MessageOf(released)}});
-  }
+void Candidate::Release(const Term& term, std::function<void()> done) {
+  ask_(LeaseCall::kRelease, term.fence(),
+       [this, done = std::move(done)](const absl::StatusOr<LeaseAnswer>& released) {
+         if (!released.ok()) {
+           Log(Severity::kWarning, "could not give the lease up",
+               {{"lease", options_.lease}, {"why", MessageOf(released.status())}});
+         }
+         done();
+       });
 }
 
 Deadline Candidate::EndIfExpired(Term& term) const {

@@ -1,5 +1,5 @@
-// A Candidate makes the calls by which one process wins, keeps and gives up a lease. Elector makes
-// them on threads of its own, and the jobs of a Store on shared ones.
+// A Candidate makes the calls by which one process wins, keeps and gives up a lease. Elector waits
+// for each on a thread of its own, and the jobs of a Store share theirs through LeaseCalls.
 
 #pragma once
 
@@ -12,11 +12,13 @@
 #include "engine/base/mutex.h"
 #include "engine/base/random.h"
 #include "engine/leader/clock_skew.h"
+#include "engine/leader/lease_calls.h"
 #include "engine/term.h"
 
 namespace engine::inline libhalo {
 
-// Thread-safe. The calls that take a deadline block, and log their errors.
+// Thread-safe. The calls that take a function `done` log their errors, and then call it. They block
+// if `ask` does. The candidate must live until `done` is called.
 class Candidate {
  public:
   using OnTerm = std::function<void(const std::shared_ptr<const Term>&)>;
@@ -36,8 +38,10 @@ class Candidate {
     std::function<bool()> may_lead = {};
   };
 
-  // `leases` must outlive it.
-  Candidate(Leases& leases, Options options) : leases_(leases), options_(std::move(options)) {}
+  // It makes one call to the store with the options' time to live, as LeaseCalls::Ask does.
+  using Ask = std::function<void(LeaseCall, Fence, LeaseCalls::Done)>;
+
+  Candidate(Ask ask, Options options) : ask_(std::move(ask)), options_(std::move(options)) {}
 
   const Options& options() const { return options_; }
   // A call may take this long, and a former leader waits this long for others to win.
@@ -47,25 +51,37 @@ class Candidate {
 
   // Each campaign for one term needs a new holder.
   std::string NewHolder() const;
-  // Returns a new term. Otherwise it returns null, and sets `pause` to the time until the next try.
-  std::shared_ptr<Term> TryToWin(const std::string& holder, Deadline deadline, Duration& pause);
+  // `done` gets a new term, or else null and the time until the next try.
+  using OnCampaign = std::function<void(const std::shared_ptr<Term>& won, Duration pause)>;
+  void TryToWin(const std::string& holder, OnCampaign done);
   // Call this before the work of a term. It returns when to renew the term first.
   Deadline Begin(const std::shared_ptr<Term>& term) const;
-  // Extends or ends the term, and returns when to renew it next.
-  Deadline Renew(Term& term, Deadline deadline);
+  // Extends or ends the term, and tells `done` when to renew it next.
+  void Renew(const std::shared_ptr<Term>& term, std::function<void(Deadline next)> done);
   // REQUIRES: the term and its work have ended.
-  void Release(const Term& term, Deadline deadline);
+  void Release(const Term& term, std::function<void()> done);
 
   // These never block. The second ends a term whose time has passed, and returns when that is.
   static void End(Term& term) { term.End(); }
   Deadline EndIfExpired(Term& term) const;
 
  private:
+  // A moment before a call was sent.
+  struct Sent {
+    Timestamp at;
+    Duration since_boot;
+  };
+
   bool MayLead() const;
+  Sent Now() const { return {options_.clock->Now(), options_.clock->SinceBoot()}; }
+  // Returns the time until the next try of a campaign that has not won.
+  Duration PauseAfter(const absl::StatusOr<LeaseAnswer>& answer) const;
+  // Returns when to renew the term next.
+  Deadline NoteRenewal(Term& term, const absl::StatusOr<LeaseAnswer>& answer, Sent sent);
   Deadline At(Duration since_boot) const;
   void Observe(const LeaseAnswer& answer, Timestamp sent);
 
-  Leases& leases_;
+  const Ask ask_;
   const Options options_;
   mutable Mutex mutex_;
   std::uint64_t last_token_ ABSL_GUARDED_BY(mutex_) = 0;

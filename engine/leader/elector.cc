@@ -5,7 +5,8 @@
 namespace engine::inline libhalo {
 
 Elector::Elector(Leases& leases, Options options, Lead lead)
-    : candidate_(leases, std::move(options)), lead_(std::move(lead)) {
+    : candidate_(std::bind_front(&Elector::AskAndWait, this, std::ref(leases)), std::move(options)),
+      lead_(std::move(lead)) {
   thread_ = Thread("elector", [this] { Run(); });
 }
 
@@ -41,6 +42,12 @@ bool Elector::stopping() const {
   return stopping_;
 }
 
+void Elector::AskAndWait(Leases& leases, LeaseCall call, const Fence& term,
+                         const LeaseCalls::Done& done) const {
+  done(leases.CallForAll(call, {&term, 1}, candidate_.options().ttl,
+                         Deadline::After(candidate_.interval()))[0]);
+}
+
 bool Elector::PauseFor(Duration pause) {
   const Deadline until = Deadline::After(pause, *candidate_.options().clock);
   MutexLock lock(mutex_);
@@ -64,7 +71,12 @@ std::shared_ptr<Term> Elector::Campaign() {
   const std::string holder = candidate_.NewHolder();
   while (!stopping()) {
     Duration pause = {};
-    if (std::shared_ptr<Term> term = candidate_.TryToWin(holder, NewDeadline(), pause)) {
+    std::shared_ptr<Term> term;
+    candidate_.TryToWin(holder, [&](const std::shared_ptr<Term>& won, Duration until_next) {
+      term = won;
+      pause = until_next;
+    });
+    if (term != nullptr) {
       return term;
     }
     if (!PauseFor(pause)) {
@@ -85,7 +97,7 @@ void Elector::Serve(const std::shared_ptr<Term>& term) {
   Thread timer("lease-timer", [&] { term->RunTimer(); });
   Thread keeper("lease-keeper", [&] {
     while (!term->WaitUntilEnded(renewal)) {
-      renewal = candidate_.Renew(*term, NewDeadline());
+      candidate_.Renew(term, [&](Deadline next) { renewal = next; });
     }
   });
   if (wanted) {  // Else Stop came while the lease was being asked for.
@@ -98,7 +110,7 @@ void Elector::Serve(const std::shared_ptr<Term>& term) {
     MutexLock lock(mutex_);
     term_ = nullptr;
   }
-  candidate_.Release(*term, NewDeadline());
+  candidate_.Release(*term, [] {});
 }
 
 }  // namespace engine::inline libhalo

@@ -63,7 +63,8 @@ class Elector {
   void Serve(const std::shared_ptr<Term>& term);
   void Run();
   bool PauseFor(Duration pause);
-  Deadline NewDeadline() const { return Deadline::After(candidate_.interval()); }
+  void AskAndWait(Leases& leases, LeaseCall call, const Fence& term,
+                  const LeaseCalls::Done& done) const;
 
   Candidate candidate_;
   const Lead lead_;

@@ -1,2 +1,2 @@
 # Elections, and the terms of their winners.
-engine_sources += files('candidate.cc', 'clock_skew.cc', 'elector.cc', 'term.cc')
+engine_sources += files('candidate.cc', 'clock_skew.cc', 'elector.cc', 'lease_calls.cc', 'term.cc')

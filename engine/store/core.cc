@@ -13,7 +13,6 @@ namespace engine::inline libhalo {
 namespace {
 
 constexpr std::size_t kReaderThreads = 8;
-constexpr std::size_t kLeaseThreads = 4;
 constexpr std::int64_t kHeartbeatLagMicros = 1'000'000;
 // After Stop, calls may go on for this long.
 constexpr Duration kCallsGrace = std::chrono::milliseconds(250);
@@ -36,7 +35,7 @@ StoreCore::StoreCore(std::shared_ptr<Engine> backend, Declarations declared, Sto
       options_(std::move(options)),
       callbacks_(options_.max_calls),
       readers_("store-reader", kReaderThreads),
-      lease_callers_("store-leases", kLeaseThreads),
+      lease_calls_(backend_->leases(), options_.lease_ttl),
       background_("store-calls", kReaderThreads),
       replays_(std::max(1, options_.postgres.max_conns / 4)) {}
 
@@ -49,7 +48,7 @@ StoreCore::~StoreCore() {
   background_.Finish();
   callbacks_.Finish();
   readers_.Finish();
-  lease_callers_.Finish();
+  lease_calls_.Finish();
   repairer_.reset();
   if (runtime_ != nullptr) {
     runtime_->EndCompaction();

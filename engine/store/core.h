@@ -4,6 +4,7 @@
 
 #include "engine/base/await.h"
 #include "engine/base/workers.h"
+#include "engine/leader/lease_calls.h"
 #include "engine/read/page_cache.h"
 #include "engine/runtime/runtime.h"
 #include "engine/store.h"
@@ -39,8 +40,8 @@ class StoreCore {
   Callbacks& callbacks() { return callbacks_; }
   // These threads read pages from the database for the subscribers.
   Workers& readers() { return readers_; }
-  // These threads acquire, renew and release the leases of the jobs.
-  Workers& lease_callers() { return lease_callers_; }
+  // It acquires, renews and releases the leases of the jobs.
+  LeaseCalls& lease_calls() { return lease_calls_; }
   // These threads make the Async calls that block, such as HistoryAsync.
   Workers& background() { return background_; }
   // A replay of the past keeps a connection to its end, so only a few run at once.
@@ -76,7 +77,7 @@ class StoreCore {
   Timers timers_;
   JobList jobs_;
   Workers readers_;
-  Workers lease_callers_;
+  LeaseCalls lease_calls_;
   Workers background_;
   Erasures erasures_;
   LostHistories lost_histories_;

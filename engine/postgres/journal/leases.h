@@ -2,6 +2,9 @@
 
 #pragma once
 
+#include <set>
+#include <span>
+#include <string>
 #include <vector>
 
 #include "engine/backend/lease.h"
@@ -23,11 +26,18 @@ class PostgresLeases final : public Leases {
                                       Duration ttl, Deadline deadline) override;
   absl::StatusOr<LeaseAnswer> Renew(const Fence& term, Duration ttl, Deadline deadline) override;
   absl::Status Release(const Fence& term, Deadline deadline) override;
+  // All terms share one transaction. If that has to wait long for some rows, only their calls fail.
+  // REQUIRES: the holders are all Halo's own, or all a client's.
+  std::vector<absl::StatusOr<LeaseAnswer>> CallForAll(LeaseCall call, std::span<const Fence> terms,
+                                                      Duration ttl, Deadline deadline) override;
 
  private:
-  // The results of `steps`; waits for row locks no longer than a sixth of `ttl`.
-  absl::StatusOr<std::vector<Result>> Write(const Fence& term, std::vector<Step> steps,
-                                            Duration ttl, Deadline deadline);
+  using Answers = std::vector<LeaseAnswer>;
+
+  absl::StatusOr<Answers> CallTogether(LeaseCall call, const std::vector<Fence>& terms,
+                                       Duration ttl, Deadline deadline);
+  absl::StatusOr<std::set<std::string>> FindLocked(const std::vector<Fence>& terms,
+                                                   Deadline deadline);
 
   const Statements& statements_;
   Pool& pool_;

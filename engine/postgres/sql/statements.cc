@@ -310,13 +310,14 @@ constexpr std::string_view kNoteRestoreSql =
 // row is judged.
 constexpr std::string_view kLeaseAcquireSql =
     "insert into @SCHEMA@.halo_leases as l (name, holder, token, expires_at)"
-    " select $1::text, $2::bytea, (e.epoch << 32)"
-    "  + least(greatest(@SECONDS@, 1), 4294967295), @NOW@ + @TTL@ from (@EPOCH@) e"
+    " select f.name, f.holder, (e.epoch << 32)"
+    "  + least(greatest(@SECONDS@, 1), 4294967295), @NOW@ + @TTL@"
+    " from (@EPOCH@) e, @TERMS@"
     " on conflict (name) do update set holder = excluded.holder, expires_at = @NOW@ + @TTL@,"
     " token = case when @LIVE@ and l.holder = excluded.holder then l.token"
     "  else greatest(l.token + 1, excluded.token) end"
     " where l.holder = excluded.holder or not (@LIVE@)"
-    " returning l.token";
+    " returning l.name, l.token";
 constexpr std::string_view kLeaseLiveSql =
     "l.expires_at > @NOW@ and l.expires_at <= @NOW@ + coalesce(@OWN_TTL@, @TTL@)";
 // This is null unless the term has a timed holder (engine/timed_holder.h).
@@ -324,17 +325,19 @@ constexpr std::string_view kLeaseOwnTtlSql =
     "substring(encode(l.holder, 'escape'), '^halo-ttl-ms=([0-9]{1,9})')::int8"
     " * '1 millisecond'::interval";
 
+constexpr std::string_view kLeaseTermsSql =
+    "unnest($1::text[], $2::bytea[], $3::int8[]) with ordinality f(name, holder, token, ordinal)";
+// A release is a renewal for no time.
 constexpr std::string_view kLeaseRenewSql =
-    "update @SCHEMA@.halo_leases l set expires_at = @NOW@ + $4::int8 * '1 microsecond'::interval"
-    " where l.name = $1::text and l.holder = $2::bytea and l.token = $3::int8"
-    " and l.expires_at > @NOW@ returning l.token";
-constexpr std::string_view kLeaseReleaseSql =
-    "update @SCHEMA@.halo_leases l set expires_at = @NOW@"
-    " where l.name = $1::text and l.holder = $2::bytea and l.token = $3::int8"
-    " and l.expires_at > @NOW@";
+    "update @SCHEMA@.halo_leases l set expires_at = @NOW@ + @TTL@ from @TERMS@"
+    " where l.name = f.name and l.holder = f.holder and l.token = f.token"
+    " and l.expires_at > @NOW@ returning l.name, l.token";
 constexpr std::string_view kLeaseReadSql =
-    "select l.token, l.expires_at, @NOW@ from (select 1) o"
-    " left join @SCHEMA@.halo_leases l on l.name = $1::text";
+    "select l.token, l.expires_at, @NOW@, f.ordinal from @TERMS@"
+    " left join @SCHEMA@.halo_leases l on l.name = f.name";
+constexpr std::string_view kLockedLeasesSql =
+    "select l.name from @SCHEMA@.halo_leases l where l.name = any($1::text[]) and not exists ("
+    " select from @SCHEMA@.halo_leases k where k.name = l.name for no key update skip locked)";
 
 // Not a share lock: overlapping ones would keep a renewal waiting for as long as there are any. A
 // weaker one would not keep a takeover out.
@@ -343,9 +346,7 @@ constexpr std::string_view kFenceLockSql =
     " order by l.name for no key update";
 constexpr std::string_view kFenceJudgeSql =
     "select f.ordinal, l.name is not null, l.holder = f.holder and l.token = f.token,"
-    " l.expires_at > @NOW@"
-    " from unnest($1::text[], $2::bytea[], $3::int8[])"
-    "  with ordinality f(name, holder, token, ordinal)"
+    " l.expires_at > @NOW@ from @TERMS@"
     " left join @SCHEMA@.halo_leases l on l.name = f.name";
 
 constexpr std::string_view kNamingNotifySql =
@@ -382,7 +383,8 @@ std::string Lease(std::string_view sql) {
   text = Replace(text, "@LIVE@", kLeaseLiveSql);
   text =
       Replace(text, "@OWN_TTL@", GUARD("postgres.lease-own-ttl", false) ? "null" : kLeaseOwnTtlSql);
-  return Replace(text, "@TTL@", "$3::int8 * '1 microsecond'::interval");
+  text = Replace(text, "@TERMS@", kLeaseTermsSql);
+  return Replace(text, "@TTL@", "$4::int8 * '1 microsecond'::interval");
 }
 
 std::string Kv(std::string_view sql) {
@@ -534,7 +536,7 @@ void Statements::SetLeases(const std::string& quoted) {
   epochs = EpochsWith(kTimelineSql, quoted);
   epochs_without_timeline = EpochsWith("0", quoted);
   lease_renew = {"", lease(kLeaseRenewSql)};
-  lease_release = {"", lease(kLeaseReleaseSql)};
+  locked_leases = {"", lease(kLockedLeasesSql)};
   lease_read = {"", lease(kLeaseReadSql)};
   fence_lock = {"", lease(kFenceLockSql)};
   fence_judge = {"", lease(kFenceJudgeSql)};

@@ -111,7 +111,7 @@ struct EpochStatements {
   // Returns the epoch. It is a separate statement, because another replica may just have noted it.
   Statement read;
   Statement identify;       // As `ping`, then the system identifier and the timeline.
-  Statement lease_acquire;  // $1 name, $2 holder, $3 microseconds to live; after `note`.
+  Statement lease_acquire;  // As Statements::lease_renew; after `note`.
 };
 
 // The way by which a role reads the journal.
@@ -197,9 +197,10 @@ struct Statements {
   EpochStatements epochs;
   EpochStatements epochs_without_timeline;  // For servers that refuse the WAL functions.
 
-  Statement lease_renew;    // $1 name, $2 holder, $3 token, $4 microseconds to live.
-  Statement lease_release;  // $1 name, $2 holder, $3 token.
-  Statement lease_read;     // $1 name: token, expiry, the time.
+  // $1 names, $2 holders, $3 tokens, $4 microseconds to live: name and token of each that is held.
+  Statement lease_renew;
+  Statement lease_read;     // $1 to $3 likewise: token, expiry, the time, the place in the arrays.
+  Statement locked_leases;  // $1 names: those whose rows another transaction has locked.
   Statement fence_lock;     // $1 names.
   Statement fence_judge;    // $1 names, $2 holders, $3 tokens.
 

@@ -11,16 +11,11 @@ constexpr Duration kJobLookInterval = std::chrono::seconds(1);
 
 // Renews one term, and ends it when its time has passed. Its tasks may outlive the job.
 struct TermKeeper {
-  // The deadline begins in the queue, so that a silent database holds no call up for longer.
   void RenewAt(Deadline when) const {
-    const auto renew = [self = *this](Deadline deadline) {
+    Add(core.lease_calls().Align(when), [self = *this] {
       if (self.term->valid()) {
-        self.RenewAt(self.candidate->Renew(*self.term, deadline));
+        self.candidate->Renew(self.term, [self](Deadline next) { self.RenewAt(next); });
       }
-    };
-    Add(when, [self = *this, renew] {
-      self.core.lease_callers().Post(
-          std::bind_front(renew, Deadline::After(self.candidate->interval())));
     });
   }
 
@@ -71,7 +66,7 @@ LeasedJob::LeasedJob(std::shared_ptr<StoreCore> core, JobList::Claim claim,
     : core_(std::move(core)),
       claim_(std::move(claim)),
       candidate_(std::make_shared<Candidate>(
-          core_->runtime().engine().leases(),
+          std::bind_front(&LeaseCalls::Ask, &core_->lease_calls()),
           core_->runtime().CandidateOptions({.lease = lease, .ttl = core_->options().lease_ttl}))),
       work_(std::move(work)) {
   core_->jobs().Add(*this);
@@ -106,16 +101,9 @@ void LeasedJob::RequestStop() {
 }
 
 void LeasedJob::CampaignAfter(Duration pause, const std::string& holder) {
-  const auto post = [this, holder] {
-    if (stop_.stop_requested()) {
-      const MutexLock lock(mutex_);
-      has_stopped_ = true;
-      return stopped_.SignalAll();
-    }
-    core_->lease_callers().Post(std::bind_front(&LeasedJob::Campaign, this, holder,
-                                                Deadline::After(candidate_->interval())));
-  };
-  AddTimer(Deadline::After(pause), post, stop_.get_token());
+  AddTimer(
+      core_->lease_calls().Align(Deadline::After(pause)), [this, holder] { Campaign(holder); },
+      stop_.get_token());
 }
 
 void LeasedJob::AddTimer(Deadline when, Timers::Task task, const std::stop_token& stop) {
@@ -123,11 +111,15 @@ void LeasedJob::AddTimer(Deadline when, Timers::Task task, const std::stop_token
   timers.Add(timers.NewKey(when), std::move(task), {}, stop);
 }
 
-void LeasedJob::Campaign(const std::string& holder, Deadline deadline) {
-  Duration pause = {};
-  const std::shared_ptr<Term> won =
-      stop_.stop_requested() ? nullptr : candidate_->TryToWin(holder, deadline, pause);
-  won == nullptr ? CampaignAfter(pause, holder) : BeginTerm(won);
+void LeasedJob::Campaign(const std::string& holder) {
+  if (stop_.stop_requested()) {
+    const MutexLock lock(mutex_);
+    has_stopped_ = true;
+    return stopped_.SignalAll();
+  }
+  candidate_->TryToWin(holder, [this, holder](const std::shared_ptr<Term>& won, Duration pause) {
+    won == nullptr ? CampaignAfter(pause, holder) : BeginTerm(won);
+  });
 }
 
 void LeasedJob::BeginTerm(const std::shared_ptr<Term>& term) {
@@ -240,10 +232,8 @@ void LeasedJob::EndTerm() {
   const std::shared_ptr<Term> ended = term();
   Candidate::End(*ended);
   on_end_.reset();
-  core_->lease_callers().Post([this, ended, deadline = Deadline::After(candidate_->interval())] {
-    candidate_->Release(*ended, deadline);
-    CampaignAfter(candidate_->interval(), candidate_->NewHolder());
-  });
+  candidate_->Release(*ended,
+                      [this] { CampaignAfter(candidate_->interval(), candidate_->NewHolder()); });
 }
 
 absl::Status LeasedJob::status() const {

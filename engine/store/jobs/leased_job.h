@@ -1,5 +1,5 @@
 // LeasedJob runs work whenever this process wins a lease. It has a thread only while that work
-// runs. Its waits are timers, and its calls for the lease take turns on StoreCore::lease_callers.
+// runs. Its waits are timers, and its calls for the lease go with those of the other jobs.
 
 #pragma once
 
@@ -55,7 +55,7 @@ class LeasedJob final : public ListedJob {
  private:
   // A job is always in exactly one of these calls, or waits for the next, until it has stopped.
   void CampaignAfter(Duration pause, const std::string& holder);
-  void Campaign(const std::string& holder, Deadline deadline);
+  void Campaign(const std::string& holder);
   void BeginTerm(const std::shared_ptr<Term>& term);
   void LookSoon(JobWait wait);
   void Look();
