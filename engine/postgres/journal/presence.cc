@@ -49,6 +49,14 @@ absl::StatusOr<PostgresPresence::Written> PostgresPresence::Write(const Pool::Le
   for (Step& step : steps) {
     all.push_back({step.statement, std::move(step.params)});
   }
+  // Planning these statements would cost Postgres more than running them, twice a second.
+  std::vector<const Statement*> named;
+  for (const Step& step : all) {
+    if (!step.statement.name.empty()) {
+      named.push_back(&step.statement);
+    }
+  }
+  RETURN_IF_ERROR(lease->Prepare(named, deadline));
   ASSIGN_OR_RETURN(std::vector<Result> results,
                    WriteOn(*lease, statements_, all, kPresenceLockTimeout, deadline));
   const absl::StatusOr<Origin> origin = OriginOf(results[0], 0);

@@ -22,8 +22,9 @@ enum BeatColumn {
   kBeatLeases,
 };
 
-const Statement& kWriteBeatSql = *new Statement{"", R"sql(insert into halo_beats (at, replica,
-  streams, positions, fold_versions, state_digests, history_digests, version, host, leases, ordinal)
+const Statement& kWriteBeatSql = *new Statement{"halo_write_beat", R"sql(insert into halo_beats
+  (at, replica, streams, positions, fold_versions, state_digests, history_digests, version, host,
+  leases, ordinal)
 values (clock_timestamp(), $1::text, $2::int4[], $3::int8[], $4::int4[], $5::int8[],
   $6::int8[], $7::text, $8::text, $9::text[], $10::int8)
 returning at, transaction_timestamp())sql"};
@@ -31,7 +32,8 @@ returning at, transaction_timestamp())sql"};
 // The newest heartbeat has swept what was a minute older than itself, so this one begins $1
 // microseconds before it, and never walks the dead rows further back. Rows that lie ahead are from
 // before the clock was set back.
-const Statement& kSweepBeatsSql = *new Statement{"", R"sql(delete from halo_beats where ctid = any(
+const Statement& kSweepBeatsSql = *new Statement{"halo_sweep_beats", R"sql(delete from halo_beats
+where ctid = any(
   array(select ctid from halo_beats
     where at >= (select at from halo_beats order by at desc limit 1)
         - $1::int8 * interval '1 microsecond'
@@ -41,8 +43,9 @@ const Statement& kSweepBeatsSql = *new Statement{"", R"sql(delete from halo_beat
 // The second minute covers rows that were locked, or committed late.
 constexpr Duration kSweptRange = 2 * kPresenceTime;
 
-const Statement& kReadBeatsSql = *new Statement{"", R"sql(select clock_timestamp(), replica, at,
-  streams, positions, fold_versions, state_digests, history_digests, version, host, leases
+const Statement& kReadBeatsSql = *new Statement{"halo_read_beats", R"sql(select clock_timestamp(),
+  replica, at, streams, positions, fold_versions, state_digests, history_digests, version, host,
+  leases
 from halo_beats where ctid = any(array(
   select distinct on (replica) ctid from halo_beats
   where at between statement_timestamp() - interval '1 minute'

@@ -413,12 +413,16 @@ std::string Placeholders(int count) {
 }
 
 EpochStatements EpochsWith(std::string_view timeline, const std::string& quoted_schema) {
-  const auto make = [&](std::string_view sql) {
-    return Statement{"", Replace(ForSchema(Lease(sql), quoted_schema), "@TIMELINE@", timeline)};
+  // A connection can lose its right to the timeline, so the two forms have different names.
+  const std::string form = timeline == "0" ? "_without_timeline" : "";
+  const auto make = [&](std::string_view sql, const std::string& name = "") {
+    return Statement{name.empty() ? name : name + form,
+                     Replace(ForSchema(Lease(sql), quoted_schema), "@TIMELINE@", timeline)};
   };
   const std::string_view is_copy = GUARD("postgres.copy-epoch", false) ? "false" : kIsCopySql;
-  return {make(Replace(Replace(kNoteEpochSql, "@DATABASE@", kDatabaseSql), "@IS_COPY@", is_copy)),
-          make(kNoteRestoreSql), make(kEpochSql),
+  return {make(Replace(Replace(kNoteEpochSql, "@DATABASE@", kDatabaseSql), "@IS_COPY@", is_copy),
+               "halo_note_epoch"),
+          make(kNoteRestoreSql, "halo_note_restore"), make(kEpochSql, "halo_epoch"),
           make(std::string(kPingSql) + ", l.system_identifier, l.timeline, " +
                std::string(kStandbyNamesSql) + " from @LIFE@ l"),
           make(kLeaseAcquireSql)};
