@@ -38,14 +38,15 @@ Notifier::~Notifier() {
   thread_.Join();
 }
 
-void Notifier::Request(const WakeUp& commit) {
+void Notifier::Request(const WakeUp& commit, Duration gap) {
   {
     MutexLock lock(mutex_);
     own_last_ = commit;
-    const bool is_busy = heard_.origin == commit.origin && !heard_until_.HasPassed();
-    if (is_busy && heard_.Covers(commit)) {
+    const bool has_heard = heard_.origin == commit.origin && !heard_until_.HasPassed();
+    if (has_heard && heard_.Covers(commit)) {
       return;
     }
+    const bool is_busy = has_heard || gap < interval_;
     due_.push_back({commit, Deadline::After(is_busy ? interval_ : Duration::zero())});
   }
   requested_.Signal();

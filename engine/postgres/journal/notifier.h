@@ -1,7 +1,7 @@
 // Notifier wakes the other replicas after a commit: at once when the store is quiet, then at most
 // once per interval, and always once after the last commit.
 //
-// A notification names the newest transaction that its sender knows. So while others notify, a
+// A notification names the newest transaction that its sender knows. So while others commit, a
 // commit waits for one interval, and needs no notification if one of theirs has covered it by then.
 //
 // It sends from a thread of its own. NOTIFY takes a cluster-wide lock until its commit, so inside
@@ -38,7 +38,8 @@ class Notifier {
   Notifier& operator=(const Notifier&) = delete;
 
   // Asks for a notification of this process's own commit. One that names nothing is always sent.
-  void Request(const WakeUp& commit);
+  // `gap` is the time since the commit before it, if that is known to be another process's.
+  void Request(const WakeUp& commit, Duration gap = Duration::max());
   // Notes a notification that has arrived. Returns false if it names nothing newer than this
   // process's own last commit.
   bool Hear(const WakeUp& heard);

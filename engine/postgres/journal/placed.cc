@@ -32,6 +32,18 @@ CommitOutcome NotPlaced() {
   return {CommitOutcome::Kind::kFailed, absl::AbortedError("the rows were not placed")};
 }
 
+// Returns how long before a committed call the last row was written that its view lacked.
+Duration GapToOthers(const LockedState& found, const Placing& placing) {
+  const std::uint64_t own = Raw(placing.rows.back().tx) - Raw(placing.view_tx);
+  Duration gap = Duration::max();
+  for (const Record& row : found.news.rows) {
+    if (Raw(row.tx) + own <= Raw(found.last_tx)) {
+      gap = std::min<Duration>(gap, std::chrono::microseconds(found.now.micros - row.at.micros));
+    }
+  }
+  return gap;
+}
+
 class PostgresPlacedTransaction final : public PlacedTransaction {
  public:
   PostgresPlacedTransaction(Pool& pool, const WriteContext& context, Pool::Lease lease, Guess guess)
@@ -63,8 +75,9 @@ class PostgresPlacedTransaction final : public PlacedTransaction {
                                 ? PlacedOutcome{UnknownOutcome(MessageOf(run.status))}
                                 : Conclude(*lease, run.results[0], placing, sent);
     if (!placing.rows.empty()) {
-      context_.WakeOthers(outcome.commit,
-                          {origin(), outcome.found ? outcome.found->last_tx : Tx()});
+      const LockedState none;
+      const LockedState& found = outcome.found ? *outcome.found : none;
+      context_.WakeOthers(outcome.commit, {origin(), found.last_tx}, GapToOthers(found, placing));
     }
     return outcome;
   }

@@ -87,9 +87,10 @@ void WriteContext::NoteCommit(const Origin& origin, Tx last_tx, std::span<const 
   guesser.SawRows(origin, rows);
 }
 
-void WriteContext::WakeOthers(const CommitOutcome& outcome, const WakeUp& commit) const {
+void WriteContext::WakeOthers(const CommitOutcome& outcome, const WakeUp& commit,
+                              Duration gap) const {
   if (notifier != nullptr && outcome.kind != CommitOutcome::Kind::kFailed) {
-    notifier->Request(outcome.kind == CommitOutcome::Kind::kCommitted ? commit : WakeUp());
+    notifier->Request(outcome.kind == CommitOutcome::Kind::kCommitted ? commit : WakeUp(), gap);
   }
 }
 

@@ -41,7 +41,9 @@ struct WriteContext {
   void NoteCommit(const Origin& origin, Tx last_tx, std::span<const Record> rows,
                   bool waited_for_standby, Duration sent) const;
   // Announces a commit of rows, unless it has failed. An unknown outcome names no transaction.
-  void WakeOthers(const CommitOutcome& outcome, const WakeUp& commit) const;
+  // Notifier::Request explains `gap`.
+  void WakeOthers(const CommitOutcome& outcome, const WakeUp& commit,
+                  Duration gap = Duration::max()) const;
 };
 
 CommitOutcome UnknownOutcome(std::string_view why);
