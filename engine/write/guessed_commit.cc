@@ -12,6 +12,8 @@ namespace engine::inline libhalo {
 namespace {
 
 constexpr int kMaxDeferrals = 2;
+// It takes about this long to fold a write, wake its writer, and judge that writer's next one.
+constexpr Duration kWorkOfOneWrite = std::chrono::microseconds(25);
 
 // Returns false if no batch is unanswered.
 bool AnswerLast(CommitContext& context, Leftovers& left) {
@@ -57,9 +59,18 @@ void SendGuessed(CommitContext& context, OptimisticTransaction& transaction, Bat
   }
   NoteAcknowledged(context, transaction.expected().news.origin, began, sent);
   NoteOwnRows(context, batch);
+  const std::size_t writers = context.queue.waiting() + batch.size();
   left.last = std::make_unique<Leftovers::Unanswered>(std::move(batch), transaction.expected());
-  MutexLock lock(context.mutex);
-  ++context.counters.optimistic;
+  {
+    MutexLock lock(context.mutex);
+    ++context.counters.optimistic;
+  }
+  // If this batch were answered during the next call, its writers would wait for two calls each.
+  if (context.options.lingers && writers > 1 &&
+      kWorkOfOneWrite * writers < context.options.clock->SinceBoot() - sent) {
+    AnswerLast(context, left);
+    context.queue.Linger(writers);
+  }
 }
 
 }  // namespace

@@ -9,7 +9,9 @@
 // keep coming first (engine/postgres/journal/guesser.h), so such a batch goes on to the lock.
 //
 // A committed batch is folded and answered while the database writes the next one. That next batch
-// is judged on a view which lacks those rows, so it leaves out the commands that touch them.
+// is judged on a view which lacks those rows, so it leaves out the commands that touch them. If a
+// call takes longer than that work, the library answers first, so that all its writers share the
+// next call.
 
 #pragma once
 
