@@ -27,13 +27,24 @@ class LibraryBenchTest : public testing::Test {
 
 TEST_F(LibraryBenchTest, EveryLoadRunsBesideMessageDbAndAnotherBuild) {
   const support::Finished smoke =
-      RunProcessesBench({"--loads", "own,orders,shared,pinned,p99", "--shapes", "2x2", "--standby",
-                         "yes", "--against", HALO_WORKER});
+      RunProcessesBench({"--loads", "any,own,orders,shared,pinned,p99,busy-feed", "--shapes", "2x2",
+                         "--standby", "yes", "--against", HALO_WORKER});
   ASSERT_EQ(smoke.exit.code, 0) << smoke.err;
-  // The table has two lines above its rows, and each line has ten bars.
-  EXPECT_EQ(std::ranges::count(smoke.out, '|'), (2 + 5 * 2) * 10) << smoke.out;
-  EXPECT_THAT(smoke.out, testing::HasSubstr("| own keys, 2x2, standby | message-db |"));
+  // The table has two lines above its rows, and each line has ten bars. A load with a rate has
+  // two more rows, for processor time.
+  EXPECT_EQ(std::ranges::count(smoke.out, '|'), (2 + 5 * 4 + 2 * 2) * 10) << smoke.out;
+  EXPECT_THAT(smoke.out, testing::HasSubstr("| own account, 2x2, standby | message-db |"));
   EXPECT_THAT(smoke.out, testing::HasSubstr("| orders, 2x2, standby | the other build |"));
+}
+
+TEST_F(LibraryBenchTest, AStallIsComparedWithTheTimeBeforeIt) {
+  const support::Finished smoke =
+      RunProcessesBench({"--loads", "mixed", "--shapes", "2x1", "--delay", "5", "--stalls",
+                         "lock,standby,disk", "--subscribe", "yes", "--standby", "yes"});
+  ASSERT_EQ(smoke.exit.code, 0) << smoke.err;
+  EXPECT_EQ(std::ranges::count(smoke.out, '|'), (2 + 3) * 10) << smoke.out;
+  EXPECT_THAT(smoke.out, testing::HasSubstr("2x1, 5 ms, subscribers, standby, after a stall of the "
+                                            "disk | before the stall |"));
 }
 
 TEST_F(LibraryBenchTest, FailsIfAnAcknowledgedWriteIsNotStored) {
@@ -53,6 +64,8 @@ TEST(LibraryBenchFlagsTest, FlagsThatWouldMisleadAreRefused) {
       {{"--loads", "own,order"}, "no load 'order'"},
       {{"--shapes", "3x0"}, "must be like 3x8"},
       {{"--standby", "maybe"}, "yes or no"},
+      {{"--stalls", "lock,net"}, "no stall 'net'"},
+      {{"--delay", "0"}, "--delay must be"},
       {{"--seconds", "0"}, "--seconds must be"},
       {{"--against", "/"}, "/ is not a program"},
       {{"--shapes", "3x8", "--only", "open"}, "only for the part processes"},

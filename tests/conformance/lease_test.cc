@@ -53,6 +53,26 @@ TEST_P(LeaseConformance, LeasesOfDifferentNamesAreApart) {
   EXPECT_NE(Win("audit-export/a", "h").lease, Win("audit-export/b", "h2").lease);
 }
 
+TEST_P(LeaseConformance, EachOfSeveralCallsGetsItsOwnAnswer) {
+  using enum engine::LeaseCall;
+  const auto held = [this](engine::LeaseCall call, const std::vector<Fence>& terms) {
+    std::string letters;
+    for (const auto& answer : leases().CallForAll(call, terms, minutes(10), Soon())) {
+      const char letter = answer.ok() && answer->held ? 'y' : 'n';
+      letters += answer.ok() ? letter : '!';
+    }
+    return letters;
+  };
+  const Fence taken = Win("taken", "other");
+  const Fence kept = Win("kept", "own");
+  const Fence older{"kept", "own", kept.token - 1};
+  EXPECT_EQ(held(kAcquire, {{"zero", "own", 0}, {"taken", "own", 0}, {"BAD", "own", 0}, kept}),
+            "yn!y");
+  EXPECT_EQ(held(kRenew, {taken, older, kept, {"never", "own", 1}}), "ynyn");
+  EXPECT_EQ(held(kRelease, {taken, older}), "nn");
+  EXPECT_EQ(held(kRenew, {taken, kept}), "ny");
+}
+
 TEST_P(LeaseConformance, ARenewalExtendsTheVeryTerm) {
   const Fence term = Win("controller", "a");
   ASSERT_OK_AND_ASSIGN(const LeaseAnswer renewed, leases().Renew(term, hours(1), Soon()));

@@ -152,8 +152,8 @@ TEST(IdleJobsTest, AThousandOfThemHaveNoThreadOfTheirOwn) {
     return fixture.Advance();
   };
   ASSERT_OK(start(1));
-  // The store has up to four threads for leases, and eight that read pages.
-  const auto most = threads() + 12;
+  // The store has one thread for leases, and up to eight that read pages.
+  const auto most = threads() + 9;
   ASSERT_OK(start(999));
   fixture.Given({kNotes.Append("1")});
   ASSERT_OK(fixture.Advance());

@@ -4,6 +4,7 @@
 
 #include "tests/engine/store/placing_pair.h"
 #include "tests/support/fault_proxy.h"
+#include "tests/support/session.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -93,6 +94,64 @@ TEST_F(PinTest, AJobAndAVeryLargeWriteArePinned) {
   ExpectCountedAs(Pin::kNone, Changes(kMaxPlacedRows, kSums.Append("a", "1")));
   ExpectCountedAs(Pin::kOther, Changes(kMaxPlacedRows + 1, kSums.Append("a", "1")));
   EXPECT_EQ(other->Read(kSums, "a").value(), 2 * kMaxPlacedRows + 1);
+}
+
+TEST_F(PinTest, AWriteThatReadsVeryMuchIsPinned) {
+  OpenBoth(usual_streams);
+  const auto reading = [this](std::size_t prefixes, std::size_t keys) {
+    return [this, prefixes, keys] {
+      const auto read = [&](const Reader& state) {
+        for (std::size_t i = 0; i < prefixes; ++i) {
+          state.ForEach(kSums, std::to_string(i) + "/", [](std::string_view, int) {});
+        }
+        for (std::size_t i = 0; i < keys; ++i) {
+          EXPECT_EQ(state.Get(kSums, std::to_string(i)), 0);
+        }
+        return absl::OkStatus();
+      };
+      return store->Write(AfterReading(read)).status();
+    };
+  };
+  ExpectCountedAs(Pin::kNone, reading(kMaxPlacedPrefixes, kMaxPlacedReads / 2));
+  ExpectCountedAs(Pin::kOther, reading(kMaxPlacedPrefixes + 1, 0));
+  ExpectCountedAs(Pin::kOther, reading(0, kMaxPlacedReads + 1));
+}
+
+// With the default lifetime, several calls expire while another session has the lock.
+class LateWriteTest : public PinTest {
+ protected:
+  void SetUp() override {
+    store = OpenPlacing(url, usual_streams);
+    other = OpenPlacing(url, usual_streams);
+  }
+
+  absl::Status WriteWhileLockedUntil(const std::function<bool()>& is_over) const {
+    support::Session holder(url);
+    holder.Run("select pg_advisory_lock('halo_journal'::regclass::oid::int4, 0)");
+    auto write = std::async(std::launch::async, [this] {
+      return Commit(*store, {kSums.Append("a", "1")}, {.timeout = std::chrono::seconds(20)});
+    });
+    EXPECT_TRUE(support::WaitFor(is_over, support::Soon()));
+    holder.Run("select pg_advisory_unlock_all()");
+    return write.get();
+  }
+};
+
+TEST_F(LateWriteTest, IsPlacedAgain) {
+  LetBothPlace();
+  const std::uint64_t misses = MissesOf(*store);
+  const std::uint64_t placed = WritesOf(*store, Pin::kNone);
+  ASSERT_OK(WriteWhileLockedUntil([&] { return MissesOf(*store) >= misses + 2; }));
+  EXPECT_EQ(WritesOf(*store, Pin::kNone), placed + 1);
+}
+
+TEST_F(LateWriteTest, TakesAPlaceInTheQueueAfterSeconds) {
+  LetBothPlace();
+  const std::string waits_for_turn =
+      "select count(*) from pg_stat_activity where datname = current_database()"
+      " and wait_event = 'advisory' and query like '%halo_await_mark%'";
+  EXPECT_OK(
+      WriteWhileLockedUntil([&] { return support::SqlValue(url, waits_for_turn).value() == "1"; }));
 }
 
 TEST_F(PinTest, AnOldLeadersWriteNeverAppearsAfterTheNewLeadersFirstRead) {

@@ -57,8 +57,8 @@ class RotationTest : public PostgresTest {
 
 TEST_F(RotationTest, TheOldRoleLosesItsSessionsAndNoCallFails) {
   const auto store = Open(conformance::Streams(), options_).value();
-  const auto listener =
-      store->SubscribeToWakeUps({.catch_up = [] {}, .has_watchers = [] { return false; }});
+  const auto listener = store->SubscribeToWakeUps(
+      {.catch_up = [](const WakeUp&) {}, .has_watchers = [] { return false; }});
   const auto listens = [this] { return options_.stats->is_listening.load(); };
   ASSERT_TRUE(support::WaitFor(listens, Soon()));
   ASSERT_OK(Use(*store));

@@ -84,5 +84,32 @@ TEST_F(GuesserTest, ThereIsNoGuessWhileOtherWritersKeepComingFirst) {
   EXPECT_TRUE(guesser().Current());
 }
 
+TEST_F(GuesserTest, AGuessThatFindsTheLockBusyEndsTheGuessing) {
+  guesser().NoteBusyLock(kLong);
+  EXPECT_FALSE(guesser().Current());
+  EXPECT_TRUE(guesser().Latest());
+}
+
+TEST_F(GuesserTest, APlacedCallLivesLongerAfterSlowOnesButAtMostForASecond) {
+  using std::chrono::milliseconds;
+  const Catalogue streams = support::Streams();
+  Guesser usual(streams, milliseconds(50));
+  const auto lifetime = [&] {
+    usual.SawLocked(EndsAt(Tx{0}));
+    usual.SawClock({"ours"}, {SystemClock().SinceBoot(), {}, SystemClock().SinceBoot()});
+    const Guess guess = usual.Latest().value();
+    return guess.placed_lifetime == guess.lifetime ? Duration::zero() : guess.placed_lifetime;
+  };
+  EXPECT_EQ(lifetime(), Duration::zero());
+  usual.NotePlacedCall(milliseconds(200));
+  EXPECT_EQ(lifetime(), milliseconds(800));
+  usual.NotePlacedCall(kLong);
+  EXPECT_EQ(lifetime(), milliseconds(1000));
+  for (int i = 0; i < 40; ++i) {
+    usual.NotePlacedCall(milliseconds(1));
+  }
+  EXPECT_EQ(lifetime(), Duration::zero());
+}
+
 }  // namespace
 }  // namespace engine::postgres::inline libhalo

@@ -330,5 +330,16 @@ TEST_F(PostgresLeasesTest, RenewalsHaveAConnectionOfTheirOwn) {
   readers.clear();
 }
 
+TEST_F(PostgresLeasesTest, ARowThatStaysLockedFailsOnlyItsOwnRenewal) {
+  const std::vector<Fence> terms = {Win("c", "own"), Win("b", "own"), Win("a", "own")};
+  const std::unique_ptr<Connection> stalled = Connect();
+  ASSERT_OK(BeginUnder(*stalled, {terms[1]}).at(0));
+  const auto answers =
+      leases().CallForAll(LeaseCall::kRenew, terms, std::chrono::seconds(6), Soon());
+  EXPECT_TRUE(answers[0].value().held);
+  EXPECT_EQ(ReasonOf(answers[1].status()), Reason::kLockBusy);
+  EXPECT_TRUE(answers[2].value().held);
+}
+
 }  // namespace
 }  // namespace engine::postgres::inline libhalo

@@ -23,12 +23,18 @@ class ListenerTest : public PostgresTest {
     subscription = reader->SubscribeToWakeUps(Target());
   }
   WakeUpTarget Target() {
-    return {.catch_up = [this] { ++catch_ups; },
+    return {.catch_up =
+                [this](const WakeUp& news) {
+                  named = news.tx;
+                  ++catch_ups;
+                },
             .has_watchers =
                 [this] {
                   ++looks;
                   return has_watchers.load();
-                }};
+                },
+            .listens_on_demand = listens_on_demand,
+            .is_falling_behind = [this] { return is_falling_behind.load(); }};
   }
   static bool Becomes(const std::function<bool()>& condition) {
     return support::WaitFor(condition, Soon());
@@ -45,6 +51,9 @@ class ListenerTest : public PostgresTest {
 
   const std::shared_ptr<Stats> stats = std::make_shared<Stats>();
   std::atomic<int> catch_ups = 0;
+  std::atomic<Tx> named = Tx();
+  bool listens_on_demand = false;
+  std::atomic<bool> is_falling_behind = false;
   std::atomic<int> looks = 0;
   std::atomic<bool> has_watchers = false;
   std::unique_ptr<Engine> reader;
@@ -59,6 +68,42 @@ TEST_F(ListenerTest, CommitsOfOthersWakeItAndItsOwnDoNot) {
   EXPECT_EQ(catch_ups, 1);
   Commit(engine());
   EXPECT_TRUE(CatchesUp(2));
+  EXPECT_EQ(named, Tx{2});
+}
+
+TEST_F(ListenerTest, ANotificationThatNamesNothingAsksForACatchUp) {
+  ASSERT_NO_FATAL_FAILURE(Subscribe(OptionsFor(url())));
+  ASSERT_TRUE(Listens());
+  Commit(*reader);
+  Run("notify halo_journal");
+  EXPECT_TRUE(CatchesUp(2));
+}
+
+TEST_F(ListenerTest, ANotificationNamesTheMarkOfALaterPlacedWrite) {
+  ASSERT_NO_FATAL_FAILURE(Subscribe(OptionsFor(url())));
+  ASSERT_TRUE(Listens());
+  Run("insert into halo_durable values (7, 1)");
+  Commit(*reader);
+  EXPECT_TRUE(Becomes([&] { return named == Tx{7}; }));
+}
+
+TEST_F(ListenerTest, OnDemandItHasAConnectionOnlyWhileItIsWanted) {
+  listens_on_demand = true;
+  ASSERT_NO_FATAL_FAILURE(Subscribe(OptionsFor(url())));
+  ASSERT_TRUE(Becomes([&] { return looks >= 3; }));
+  EXPECT_EQ(stats->open_connections, 0);
+  EXPECT_EQ(catch_ups, 0);
+  is_falling_behind = true;
+  EXPECT_TRUE(CatchesUp(1));
+  is_falling_behind = false;
+
+  subscription->Want();
+  ASSERT_TRUE(Listens());
+  const auto with_listener = stats->open_connections.load();
+  ASSERT_TRUE(Becomes([&] { return stats->open_connections < with_listener; }));
+  EXPECT_FALSE(stats->is_listening);
+  subscription->Want();
+  EXPECT_TRUE(Listens());
 }
 
 TEST_F(ListenerTest, CatchesUpAfterEachListen) {

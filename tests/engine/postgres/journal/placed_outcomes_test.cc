@@ -60,7 +60,24 @@ TEST_F(PlacedOutcomesTest, AConflictFailsAndBringsTheNews) {
   const auto [commit, found, is_late] = call.Commit();
   EXPECT_EQ(commit.kind, Kind::kFailed);
   EXPECT_EQ(found.value().news.rows.size(), 1);
+  EXPECT_FALSE(is_late);
   EXPECT_EQ(LastTxOf(other()), Tx{2});
+}
+
+TEST_F(PlacedOutcomesTest, ACallThatWaitsForHalfItsTimeIsLate) {
+  Call call(writer());
+  const auto lock = other().Begin(Soon()).value();
+  const PlacedOutcome outcome =
+      call.Add(kEvents, "", "").Commit(Deadline::After(std::chrono::seconds(2)));
+  EXPECT_EQ(outcome.commit.kind, Kind::kFailed);
+  EXPECT_TRUE(outcome.is_late);
+}
+
+TEST_F(PlacedOutcomesTest, ACallWhoseRowIsDroppedIsNotLate) {
+  Run("create rule drops as on insert to halo_journal do instead nothing");
+  const PlacedOutcome outcome = Call(writer()).Add(kEvents, "", "").Commit();
+  EXPECT_EQ(outcome.commit.kind, Kind::kFailed);
+  EXPECT_FALSE(outcome.is_late);
 }
 
 // From halo_append, each of these errors would mean that nothing was written.
