@@ -17,11 +17,11 @@ constexpr std::size_t kLeastPageBytes = std::size_t{16} << 10;
 // With two, Postgres sends one page while this process decodes the other.
 constexpr std::size_t kPagesAhead = 2;
 
+}  // namespace
+
 bool IsBeforePurge(std::span<const Record> records, const PageRequest& request) {
   return GUARD_AGAINST("library.page-of-purge", records.front().tx < request.purged);
 }
-
-}  // namespace
 
 std::span<const Record> JournalPage::From(Position position) const {
   return {std::ranges::lower_bound(records, position, {}, &Record::position), records.end()};

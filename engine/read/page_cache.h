@@ -30,6 +30,9 @@ struct PageRequest {
   std::size_t streams = 1;  // The subscriber follows this many. Their pages must fit together.
 };
 
+// Returns whether only the journal may answer the request. REQUIRES: there are records.
+bool IsBeforePurge(std::span<const Record> records, const PageRequest& request);
+
 struct JournalPage {
   // Returns the records from that position on.
   std::span<const Record> From(Position position) const;

@@ -6,6 +6,7 @@
 #include "engine/base/workers.h"
 #include "engine/leader/lease_calls.h"
 #include "engine/read/page_cache.h"
+#include "engine/read/recent_rows.h"
 #include "engine/runtime/runtime.h"
 #include "engine/store.h"
 #include "engine/store/callbacks.h"
@@ -47,6 +48,7 @@ class StoreCore {
   // A replay of the past keeps a connection to its end, so only a few run at once.
   Turns& replays() { return replays_; }
   PageCache& pages() { return *pages_; }
+  RecentRows& recent_rows() { return recent_rows_; }
   Erasures& erasures() { return erasures_; }
   const LostHistories& lost_histories() const { return lost_histories_; }
   JobList& jobs() { return jobs_; }
@@ -82,6 +84,7 @@ class StoreCore {
   Erasures erasures_;
   LostHistories lost_histories_;
   Turns replays_;
+  RecentRows recent_rows_;
   std::unique_ptr<Runtime> runtime_;
   Tx tx_at_start_ = Tx::kBeforeFirst;
   std::unique_ptr<PageCache> pages_;

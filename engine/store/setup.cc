@@ -92,9 +92,9 @@ RuntimeSetup StoreCore::MakeSetup() {
     }
   };
   setup.after_replay = [this, own](Follower& main, Follower& audit) {
-    for (Follower* follower : {&main, &audit}) {
-      follower->SetObserver({}, [this](const ViewPtr& /*view*/) { timers_.CheckConditions(); });
-    }
+    const auto on_view = [this](const ViewPtr& /*view*/) { timers_.CheckConditions(); };
+    main.SetObserver([this](const Record& row) { recent_rows_.Add(row); }, on_view);
+    audit.SetObserver({}, on_view);
     main.KeepLostHistory(std::bind_front(&LostHistories::Remember, &lost_histories_), {});
     own->Attach(main, audit);
     const ViewPtr view = main.view();

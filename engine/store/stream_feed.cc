@@ -53,9 +53,11 @@ absl::StatusOr<std::span<const Record>> StreamFeed::ReadPage(Position from, Dead
   // A start that has skipped rows does not know whether a purge among them is still under way.
   const bool may_be_purged = end_.has_skipped_rows && !stream_.definition().holds_events;
   const Tx purged = std::max(image.purged, may_be_purged ? Next(core_.tx_at_start()) : Tx());
-  ASSIGN_OR_RETURN(
-      page_, core_.pages().Read(
-                 {stream_.id(), from, end_.position, image.rebuilds, purged, streams_}, deadline));
+  const PageRequest request{stream_.id(), from, end_.position, image.rebuilds, purged, streams_};
+  page_ = core_.recent_rows().Read(request, end_.digest);
+  if (page_ == nullptr) {
+    ASSIGN_OR_RETURN(page_, core_.pages().Read(request, deadline));
+  }
   return page_->From(from);
 }
 
