@@ -12,7 +12,7 @@ namespace {
 class LaneWakeTest : public testing::Test {
  protected:
   static std::unique_ptr<Follower> NewFollower() {
-    Projections projections;
+    std::vector<std::unique_ptr<Projection>> projections;
     projections.push_back(std::make_unique<support::ToyProjection>());
     return std::make_unique<Follower>(std::move(projections));
   }

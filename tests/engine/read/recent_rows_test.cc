@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "tests/support/fake_clock.h"
+#include "tests/support/clocks.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -32,7 +32,7 @@ class RecentRowsTest : public testing::Test {
     return positions;
   }
 
-  support::FakeClock clock_;
+  support::HandClock clock_;
   RecentRows recent_{clock_};
 };
 

@@ -146,7 +146,7 @@ Answer WritePlaced(Replica& replica, const Task& task, Deadline deadline) {
     return Answer::kNone;
   }
   call.Add(support::kThings, task.id, "value").Keep(support::ToyKey(task.id).key);
-  const auto [commit, found] = call.Commit(deadline);
+  const auto [commit, found, is_late] = call.Commit(deadline);
   if (commit.kind != engine::CommitOutcome::Kind::kUnknown) {
     return commit.why.ok() || (found && !found->answers.empty()) ? Answer::kSuccess : Answer::kNone;
   }
