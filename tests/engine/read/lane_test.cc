@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "engine/memory/memory.h"
+#include "tests/support/hooked_journal.h"
 #include "tests/support/row_builder.h"
 #include "tests/support/toy_fold.h"
 
@@ -11,6 +12,8 @@ namespace {
 
 class LaneWakeTest : public testing::Test {
  protected:
+  LaneWakeTest() { journal_.SwitchTo(store_->journal(), "ours"); }
+
   static std::unique_ptr<Follower> NewFollower() {
     std::vector<std::unique_ptr<Projection>> projections;
     projections.push_back(std::make_unique<support::ToyProjection>());
@@ -30,7 +33,8 @@ class LaneWakeTest : public testing::Test {
   }
 
   const std::unique_ptr<Engine> store_ = memory::Open(support::Streams());
-  Lane lane_{store_->journal(), NewFollower(), {}};
+  support::HookedJournal journal_{store_->journal()};
+  Lane lane_{journal_, NewFollower(), {}};
   int keys_ = 0;
 };
 
