@@ -95,6 +95,7 @@ void EndLate(CommitContext& context, Batch& batch, const std::optional<LockedSta
     context.follower.Deliver(found->news);
   }
   const Duration now = context.options.clock->SinceBoot();
+  context.policy.NoteOtherWriters(now);
   CommandQueue::Commands again;
   for (PendingCommand& pending : batch.TakeBackAll()) {
     if (now - pending.arrived > kLongestLateness) {

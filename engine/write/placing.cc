@@ -20,9 +20,13 @@ void PlacingPolicy::NoteConflicts(Duration now) {
   paused_until_ = now + kPlacingPause;
 }
 
+void PlacingPolicy::NoteOtherWriters(Duration now) {
+  has_others_until_ = now + kOtherWritersTime;
+}
+
 void PlacingPolicy::NoteJournal(Tx newest, Duration now) {
   if (known_ && newest > *known_) {
-    has_others_until_ = now + kOtherWritersTime;
+    NoteOtherWriters(now);
   }
   known_ = std::max(newest, known_.value_or(newest));
 }

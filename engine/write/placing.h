@@ -28,6 +28,8 @@ class PlacingPolicy {
  public:
   // Notes that the journal has the transaction `newest`, which is another process's if it is new.
   void NoteJournal(Tx newest, Duration now);
+  // Notes another sign that others write, such as a queue for the lock.
+  void NoteOtherWriters(Duration now);
   // Notes a commit of this process.
   void NoteCommit(Tx first, Tx last, Duration now);
   // Notes that writes keep conflicting, so that placing them is not worth trying for a while.

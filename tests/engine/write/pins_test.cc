@@ -147,11 +147,13 @@ TEST_F(LateWriteTest, IsPlacedAgain) {
 
 TEST_F(LateWriteTest, TakesAPlaceInTheQueueAfterSeconds) {
   LetBothPlace();
+  const std::uint64_t alone = WritesOf(*store, Pin::kAlone);
   const std::string waits_for_turn =
       "select count(*) from pg_stat_activity where datname = current_database()"
       " and wait_event = 'advisory' and query like '%halo_await_mark%'";
   EXPECT_OK(
       WriteWhileLockedUntil([&] { return support::SqlValue(url, waits_for_turn).value() == "1"; }));
+  EXPECT_EQ(WritesOf(*store, Pin::kAlone), alone);
 }
 
 TEST_F(PinTest, AnOldLeadersWriteNeverAppearsAfterTheNewLeadersFirstRead) {
