@@ -48,6 +48,7 @@ class StoreCore {
   // A replay of the past keeps a connection to its end, so only a few run at once.
   Turns& replays() { return replays_; }
   PageCache& pages() { return *pages_; }
+  // Subscribers look here before they ask for a page.
   RecentRows& recent_rows() { return recent_rows_; }
   Erasures& erasures() { return erasures_; }
   const LostHistories& lost_histories() const { return lost_histories_; }
