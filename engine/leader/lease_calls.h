@@ -43,7 +43,7 @@ class LeaseCalls {
   const Duration ttl_;
   Mutex mutex_;
   std::map<LeaseCall, Queued> queued_ ABSL_GUARDED_BY(mutex_);
-  Workers thread_{"lease-calls", 1};
+  Workers thread_{"store-leases", 1};
 };
 
 }  // namespace engine::inline libhalo

@@ -2,13 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
-#include <iterator>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "engine/backend/timed_holder.h"
 #include "engine/base/guard.h"
-#include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
 #include "engine/postgres/pool/incarnation.h"
 
@@ -43,12 +42,20 @@ std::vector<LeaseAnswer> LeaseAnswersOf(LeaseCall call, const std::vector<Fence>
   return answers;
 }
 
+std::set<std::string_view> LeaseNamesIn(const Result& rows) {
+  std::set<std::string_view> names;
+  for (int row = 0; row < rows.rows(); ++row) {
+    names.insert(rows.Bytes(row, 0));
+  }
+  return names;
+}
+
 // Clients must not delay the heartbeat or the renewals of Halo's own leases.
 Lane LaneOfHolder(const std::string& holder) {
   return TimeToLiveOf(holder) ? Lane::kWrite : Lane::kLease;
 }
 
-// Several terms wait only briefly, because the row of one would keep all others waiting.
+// Several terms wait only briefly, because the row of one would hold the answers of all back.
 Duration LockTimeoutOf(LeaseCall call, std::size_t terms, Duration ttl) {
   const Duration of_one = call == LeaseCall::kRelease ? kReleaseLockTimeout : ttl / 6;
   return terms == 1 ? of_one : of_one / 5;
@@ -56,74 +63,82 @@ Duration LockTimeoutOf(LeaseCall call, std::size_t terms, Duration ttl) {
 
 }  // namespace
 
-absl::StatusOr<PostgresLeases::Answers> PostgresLeases::CallTogether(
-    LeaseCall call, const std::vector<Fence>& terms, Duration ttl, Deadline deadline) {
-  RETURN_IF_ERROR(call == LeaseCall::kRelease ? absl::OkStatus() : CheckTimeToLive(ttl));
+// A writer can lock its fences in two steps, and holds the journal's lock meanwhile. So this
+// transaction never waits for a row while it has another.
+absl::StatusOr<PostgresLeases::Answers> PostgresLeases::CallTogether(const Together& call,
+                                                                     Deadline deadline) {
+  const auto& [kind, ttl, terms, waits_for_first, lock_timeout] = call;
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(LaneOfHolder(terms[0].holder), deadline));
-  const Step read{statements_.lease_read, FenceJudgeParams(terms)};
-  const Params write = Params(read.params).Micros(call == LeaseCall::kRelease ? Duration() : ttl);
   std::vector<Step> steps;
-  if (call == LeaseCall::kAcquire) {
+  const Statement* write = &statements_.lease_renew;
+  if (kind == LeaseCall::kAcquire) {
     ASSIGN_OR_RETURN(const EpochStatements* epochs, statements_.EpochsFor(*lease, deadline));
     steps.push_back({epochs->note, {}});
-    steps.push_back({epochs->lease_acquire, write});
-  } else {
-    steps.push_back(GUARD("postgres.renew-lock", false)
-                        ? read
-                        : Step{statements_.fence_lock, FenceLockParams(terms)});
-    steps.push_back({statements_.lease_renew, write});
+    write = &epochs->lease_acquire;
+  } else if (GUARD_AGAINST("postgres.renew-lock", waits_for_first)) {
+    steps.push_back({statements_.fence_lock, FenceLockParams({terms[0]})});
   }
-  steps.push_back(read);
-  ASSIGN_OR_RETURN(const std::vector<Result> results,
-                   WritePresent({*lease, statements_, lives_, deadline}, std::move(steps),
-                                LockTimeoutOf(call, terms.size(), ttl)));
-  return LeaseAnswersOf(call, terms, results[1], results[2]);
-}
-
-absl::StatusOr<std::set<std::string>> PostgresLeases::FindLocked(const std::vector<Fence>& terms,
-                                                                 Deadline deadline) {
-  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(LaneOfHolder(terms[0].holder), deadline));
+  const bool is_alone = terms.size() == 1 && waits_for_first;
+  const bool finds_locked = !is_alone && kind != LeaseCall::kAcquire;
+  if (finds_locked) {
+    steps.push_back({statements_.locked_leases, FenceLockParams(terms)});
+  }
+  steps.push_back({*write, FenceJudgeParams(terms).Micros(ttl).Bool(is_alone)});
+  steps.push_back({statements_.lease_read, FenceJudgeParams(terms)});
   ASSIGN_OR_RETURN(
       const std::vector<Result> results,
-      WritePresent({*lease, statements_, lives_, deadline},
-                   {{statements_.locked_leases, FenceLockParams(terms)}}, kReleaseLockTimeout));
-  std::set<std::string> names;
-  for (int row = 0; row < results[0].rows(); ++row) {
-    names.emplace(results[0].Bytes(row, 0));
+      WritePresent({*lease, statements_, lives_, deadline}, std::move(steps), lock_timeout));
+  const std::vector<LeaseAnswer> all =
+      LeaseAnswersOf(kind, terms, results.end()[-2], results.back());
+  const std::set<std::string_view> locked =
+      finds_locked ? LeaseNamesIn(results.end()[-3]) : std::set<std::string_view>();
+  Answers answers(terms.size());
+  for (std::size_t i = 0; i < terms.size(); ++i) {
+    if (all[i].held || !locked.contains(terms[i].lease)) {
+      answers[i] = all[i];
+    }
   }
-  return names;
+  return answers;
 }
 
 std::vector<absl::StatusOr<LeaseAnswer>> PostgresLeases::CallForAll(LeaseCall call,
                                                                     std::span<const Fence> terms,
                                                                     Duration ttl,
                                                                     Deadline deadline) {
+  const bool releases = call == LeaseCall::kRelease;
   std::vector<absl::StatusOr<LeaseAnswer>> answers(terms.size());
   std::vector<std::size_t> open;
   for (std::size_t i = 0; i < terms.size(); ++i) {
-    if (const absl::Status valid = CheckLease(terms[i].lease, terms[i].holder); valid.ok()) {
+    absl::Status valid = CheckLease(terms[i].lease, terms[i].holder);
+    valid.Update(releases ? absl::OkStatus() : CheckTimeToLive(ttl));
+    if (valid.ok()) {
       open.push_back(i);
     } else {
       answers[i] = valid;
     }
   }
-  // All transactions lock their leases in this order, so that none waits for another in a circle.
+  // Two processes that insert the same new rows must do so in the same order.
   std::ranges::sort(open, {}, [&](std::size_t i) { return std::string_view(terms[i].lease); });
-  for (bool is_first = true; !open.empty(); is_first = false) {
-    std::vector<Fence> asked;
-    std::ranges::transform(open, std::back_inserter(asked),
-                           [&](std::size_t i) { return terms[i]; });
-    const absl::StatusOr<Answers> together = CallTogether(call, asked, ttl, deadline);
-    for (std::size_t at = 0; at < open.size(); ++at) {
-      answers[open[at]] =
-          together.ok() ? absl::StatusOr<LeaseAnswer>((*together)[at]) : together.status();
+  Together next{.kind = call,
+                .ttl = releases ? Duration::zero() : ttl,
+                .waits_for_first = open.size() == 1,
+                .lock_timeout = LockTimeoutOf(call, open.size(), ttl)};
+  for (; !open.empty(); next.waits_for_first = true) {
+    const std::vector<std::size_t> asked = std::exchange(open, {});
+    next.terms.clear();
+    for (const std::size_t i : asked) {
+      next.terms.push_back(terms[i]);
     }
-    if (!is_first || open.size() == 1 || ReasonOf(together.status()) != Reason::kLockBusy) {
-      break;
+    const absl::StatusOr<Answers> together = CallTogether(next, deadline);
+    for (std::size_t at = 0; at < asked.size(); ++at) {
+      if (!together.ok()) {
+        answers[asked[at]] = together.status();
+      } else if (const std::optional<LeaseAnswer>& answer = (*together)[at]) {
+        answers[asked[at]] = *answer;
+      } else {
+        open.push_back(asked[at]);
+      }
     }
-    const absl::StatusOr<std::set<std::string>> locked = FindLocked(asked, deadline);
-    std::erase_if(open,
-                  [&](std::size_t i) { return !locked.ok() || locked->contains(terms[i].lease); });
   }
   return answers;
 }

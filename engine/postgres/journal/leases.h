@@ -2,7 +2,7 @@
 
 #pragma once
 
-#include <set>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -14,7 +14,7 @@
 
 namespace engine::postgres::inline libhalo {
 
-// Thread-safe; its calls block. Each is one round trip. It has a reserved connection, unless the
+// Thread-safe; its calls block, mostly for one round trip. It has a reserved connection, unless the
 // holder is a client's (engine/timed_holder.h).
 class PostgresLeases final : public Leases {
  public:
@@ -26,18 +26,25 @@ class PostgresLeases final : public Leases {
                                       Duration ttl, Deadline deadline) override;
   absl::StatusOr<LeaseAnswer> Renew(const Fence& term, Duration ttl, Deadline deadline) override;
   absl::Status Release(const Fence& term, Deadline deadline) override;
-  // All terms share one transaction. If that has to wait long for some rows, only their calls fail.
+  // All terms share one transaction, but for those whose rows are locked. A campaign for such a row
+  // is lost. A renewal or a release follows in another transaction, and only that can fail by it.
   // REQUIRES: the holders are all Halo's own, or all a client's.
   std::vector<absl::StatusOr<LeaseAnswer>> CallForAll(LeaseCall call, std::span<const Fence> terms,
                                                       Duration ttl, Deadline deadline) override;
 
  private:
-  using Answers = std::vector<LeaseAnswer>;
+  // One transaction makes this call. It passes over the rows that others have locked.
+  struct Together {
+    LeaseCall kind;
+    Duration ttl;
+    std::vector<Fence> terms = {};
+    bool waits_for_first;  // It waits for the row of the first term, before it takes any other.
+    Duration lock_timeout;
+  };
+  // A renewal or a release whose row was passed over has none.
+  using Answers = std::vector<std::optional<LeaseAnswer>>;
 
-  absl::StatusOr<Answers> CallTogether(LeaseCall call, const std::vector<Fence>& terms,
-                                       Duration ttl, Deadline deadline);
-  absl::StatusOr<std::set<std::string>> FindLocked(const std::vector<Fence>& terms,
-                                                   Deadline deadline);
+  absl::StatusOr<Answers> CallTogether(const Together& call, Deadline deadline);
 
   const Statements& statements_;
   Pool& pool_;

@@ -312,7 +312,7 @@ constexpr std::string_view kLeaseAcquireSql =
     "insert into @SCHEMA@.halo_leases as l (name, holder, token, expires_at)"
     " select f.name, f.holder, (e.epoch << 32)"
     "  + least(greatest(@SECONDS@, 1), 4294967295), @NOW@ + @TTL@"
-    " from (@EPOCH@) e, @TERMS@"
+    " from (@EPOCH@) e, @TERMS@ where $5::bool or not @IS_LOCKED@"
     " on conflict (name) do update set holder = excluded.holder, expires_at = @NOW@ + @TTL@,"
     " token = case when @LIVE@ and l.holder = excluded.holder then l.token"
     "  else greatest(l.token + 1, excluded.token) end"
@@ -331,13 +331,17 @@ constexpr std::string_view kLeaseTermsSql =
 constexpr std::string_view kLeaseRenewSql =
     "update @SCHEMA@.halo_leases l set expires_at = @NOW@ + @TTL@ from @TERMS@"
     " where l.name = f.name and l.holder = f.holder and l.token = f.token"
-    " and l.expires_at > @NOW@ returning l.name, l.token";
+    " and l.expires_at > @NOW@ and ($5::bool or not @IS_LOCKED@) returning l.name, l.token";
 constexpr std::string_view kLeaseReadSql =
     "select l.token, l.expires_at, @NOW@, f.ordinal from @TERMS@"
     " left join @SCHEMA@.halo_leases l on l.name = f.name";
 constexpr std::string_view kLockedLeasesSql =
-    "select l.name from @SCHEMA@.halo_leases l where l.name = any($1::text[]) and not exists ("
-    " select from @SCHEMA@.halo_leases k where k.name = l.name for no key update skip locked)";
+    "select f.name from unnest($1::text[]) f(name) where @IS_LOCKED@";
+// It locks the row, unless another transaction has.
+constexpr std::string_view kIsLeaseLockedSql =
+    "exists (select from @SCHEMA@.halo_leases known where known.name = f.name and not exists ("
+    " select from @SCHEMA@.halo_leases k where k.name = f.name for no key update skip locked)"
+    " offset 0)";
 
 // Not a share lock: overlapping ones would keep a renewal waiting for as long as there are any. A
 // weaker one would not keep a takeover out.
@@ -383,7 +387,7 @@ std::string Lease(std::string_view sql) {
   text = Replace(text, "@LIVE@", kLeaseLiveSql);
   text =
       Replace(text, "@OWN_TTL@", GUARD("postgres.lease-own-ttl", false) ? "null" : kLeaseOwnTtlSql);
-  text = Replace(text, "@TERMS@", kLeaseTermsSql);
+  text = Replace(Replace(text, "@TERMS@", kLeaseTermsSql), "@IS_LOCKED@", kIsLeaseLockedSql);
   return Replace(text, "@TTL@", "$4::int8 * '1 microsecond'::interval");
 }
 

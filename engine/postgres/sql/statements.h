@@ -197,7 +197,8 @@ struct Statements {
   EpochStatements epochs;
   EpochStatements epochs_without_timeline;  // For servers that refuse the WAL functions.
 
-  // $1 names, $2 holders, $3 tokens, $4 microseconds to live: name and token of each that is held.
+  // $1 names, $2 holders, $3 tokens, $4 microseconds to live, $5 whether to wait for a locked row
+  // or else pass over it: name and token of each that is held.
   Statement lease_renew;
   Statement lease_read;     // $1 to $3 likewise: token, expiry, the time, the place in the arrays.
   Statement locked_leases;  // $1 names: those whose rows another transaction has locked.

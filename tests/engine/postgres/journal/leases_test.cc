@@ -341,5 +341,25 @@ TEST_F(PostgresLeasesTest, ARowThatStaysLockedFailsOnlyItsOwnRenewal) {
   EXPECT_TRUE(answers[2].value().held);
 }
 
+TEST_F(PostgresLeasesTest, SeveralCallsHoldNoRowWhileTheyWaitForAnother) {
+  const std::vector<Fence> terms = {Win("a", "own"), Win("y", "own"), Win("z", "own")};
+  const std::unique_ptr<Connection> writer = Connect();
+  ASSERT_OK(BeginUnder(*writer, {terms[1], terms[2]}).at(0));
+  const auto campaigns = leases().CallForAll(
+      LeaseCall::kAcquire, std::vector<Fence>{{"new", "other", 0}, {"z", "other", 0}}, minutes(10),
+      Soon());
+  EXPECT_TRUE(campaigns[0].value().held);
+  EXPECT_EQ(campaigns[1].value().token, terms[2].token);
+
+  const Thread renewing("renewing", [&] {
+    for (const auto& answer : leases().CallForAll(LeaseCall::kRenew, terms, minutes(10), Soon())) {
+      EXPECT_TRUE(answer.value().held);
+    }
+  });
+  EXPECT_TRUE(support::WaitFor([this] { return HasLockWaiter(); }, Soon()));
+  EXPECT_EQ(Value("select name from halo_leases where name = 'a' for update nowait"), "a");
+  EXPECT_OK(writer->Run({{statements_.commit, {}}}, Soon()).status);
+}
+
 }  // namespace
 }  // namespace engine::postgres::inline libhalo
