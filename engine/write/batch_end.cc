@@ -98,7 +98,14 @@ void EndLate(CommitContext& context, Batch& batch, const std::optional<LockedSta
   context.policy.NoteOtherWriters(now);
   CommandQueue::Commands again;
   for (PendingCommand& pending : batch.TakeBackAll()) {
-    if (now - pending.arrived > kLongestLateness) {
+    const Duration waited = now - pending.arrived;
+    if (pending.command->deadline().Remaining() < context.estimate.Needed(waited, now)) {
+      pending.command->Finish(
+          {.why = WithReason(Reason::kLockBusy,
+                             absl::DeadlineExceededError("the journal's lock was not free"))});
+      continue;
+    }
+    if (waited > kLongestLateness) {
       pending.Advance(PendingCommand::Stage::kLocked);
     }
     again.push_back(std::move(pending));

@@ -59,8 +59,8 @@ class PostgresPlacedTransaction final : public PlacedTransaction {
     }
     const Duration sent = SystemClock().SinceBoot();
     view_tx_ = placing.view_tx;
-    // The other half is left for another call, or for finding out what has become of this one.
-    lifetime_ = std::min(guess_.placed_lifetime, deadline.Remaining() / 2);
+    // A prolonged call leaves half of the time for finding out what has become of it.
+    lifetime_ = std::clamp(deadline.Remaining() / 2, guess_.lifetime, guess_.placed_lifetime);
     expires_ = std::min(LaterBy(guess_.clock.Latest(sent), lifetime_),
                         guess_.clock.Earliest(sent + deadline.Remaining()));
     std::vector<Step> call;

@@ -145,6 +145,14 @@ TEST_F(LateWriteTest, IsPlacedAgain) {
   EXPECT_EQ(WritesOf(*store, Pin::kNone), placed + 1);
 }
 
+TEST_F(LateWriteTest, FailsAtItsDeadlineWithAnErrorThatNamesTheLock) {
+  LetBothPlace();
+  support::Session holder(url);
+  holder.Run("select pg_advisory_lock('halo_journal'::regclass::oid::int4, 0)");
+  EXPECT_THAT(Commit(*store, {kSums.Append("a", "1")}, {.timeout = std::chrono::seconds(1)}),
+              StatusIs(StatusCode::kDeadlineExceeded, HasSubstr("lock was not free")));
+}
+
 TEST_F(LateWriteTest, TakesAPlaceInTheQueueAfterSeconds) {
   LetBothPlace();
   const std::uint64_t alone = WritesOf(*store, Pin::kAlone);

@@ -64,11 +64,12 @@ TEST_F(PlacedOutcomesTest, AConflictFailsAndBringsTheNews) {
   EXPECT_EQ(LastTxOf(other()), Tx{2});
 }
 
-TEST_F(PlacedOutcomesTest, ACallThatWaitsForHalfItsTimeIsLate) {
+TEST_F(PlacedOutcomesTest, ACallThatExpiresInTheQueueForTheLockIsLate) {
+  writer_ = Open(support::Streams(), OptionsFor(url())).value();
+  ASSERT_OK(writer().Begin(Soon()));  // This opens the connection for commits.
   Call call(writer());
   const auto lock = other().Begin(Soon()).value();
-  const PlacedOutcome outcome =
-      call.Add(kEvents, "", "").Commit(Deadline::After(std::chrono::seconds(2)));
+  const PlacedOutcome outcome = call.Add(kEvents, "", "").Commit();
   EXPECT_EQ(outcome.commit.kind, Kind::kFailed);
   EXPECT_TRUE(outcome.is_late);
 }
