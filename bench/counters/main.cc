@@ -86,7 +86,7 @@ Counts PostgresTotals(const support::PostgresCluster& postgres) {
   std::istringstream log(postgres.ServerLog());
   double statements = 0;
   for (std::string line; std::getline(log, line);) {
-    if (line.starts_with("halo_app LOG:") && !line.ends_with(": notify halo_journal")) {
+    if (line.starts_with("halo_app LOG:") && line.find("pg_notify('halo_journal'") == line.npos) {
       ++statements;
     }
   }

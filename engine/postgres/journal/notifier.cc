@@ -7,6 +7,8 @@ namespace engine::postgres::inline libhalo {
 namespace {
 
 constexpr Duration kNotifyRetryPause = std::chrono::milliseconds(250);
+// By then the committer has folded its rows, and the view tells what the process has.
+constexpr Duration kOwnCommitLifetime = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -42,6 +44,7 @@ void Notifier::Request(const WakeUp& commit, Duration gap) {
   {
     MutexLock lock(mutex_);
     own_last_ = commit;
+    own_until_ = Deadline::After(kOwnCommitLifetime);
     const bool has_heard = heard_.origin == commit.origin && !heard_until_.HasPassed();
     if (has_heard && heard_.Covers(commit)) {
       return;
@@ -59,7 +62,7 @@ bool Notifier::Hear(const WakeUp& heard) {
     heard_until_ = Deadline::After(interval_);
   }
   std::erase_if(due_, [&heard](const Due& due) { return heard.Covers(due.commit); });
-  return !own_last_.Covers(heard);
+  return own_until_.HasPassed() || !own_last_.Covers(heard);
 }
 
 void Notifier::SendUntilStopped() {

@@ -41,7 +41,7 @@ class Notifier {
   // `gap` is the time since the commit before it, if that is known to be another process's.
   void Request(const WakeUp& commit, Duration gap = Duration::max());
   // Notes a notification that has arrived. Returns false if it names nothing newer than this
-  // process's own last commit.
+  // process has just committed.
   bool Hear(const WakeUp& heard);
 
  private:
@@ -60,8 +60,9 @@ class Notifier {
   CondVar requested_;
   CondVar stopped_;  // Separate, so that a commit does not wake the thread during its pause.
   std::deque<Due> due_ ABSL_GUARDED_BY(mutex_);
+  // Both count only briefly, so the numbers of a lost history soon suppress nothing.
   WakeUp own_last_ ABSL_GUARDED_BY(mutex_);
-  // It counts for only one interval, so the numbers of a lost history soon suppress nothing.
+  Deadline own_until_ ABSL_GUARDED_BY(mutex_) = Deadline::After({});
   WakeUp heard_ ABSL_GUARDED_BY(mutex_);
   Deadline heard_until_ ABSL_GUARDED_BY(mutex_) = Deadline::After({});
   bool is_stopping_ ABSL_GUARDED_BY(mutex_) = false;

@@ -206,6 +206,7 @@ void LeasedJob::Look() {
     core_->jobs().NoteStatus(lease(), absl::OkStatus());
     EndTerm();
   } else if (streams.empty()) {
+    core_->runtime().WantWakeUps();  // Another process may end the pause, as SkipEvent does.
     AddTimer(*next, again, wake);
   } else {
     core_->AfterChange(streams, *view, *next, again, wake);
