@@ -34,7 +34,7 @@ For the part processes:
   --loads LIST      run only some of any,own,orders,shared,pinned,mixed,p99,idle-feed,busy-feed
   --shapes LIST     run these processes x threads, such as 3x1,8x8; the default load is then own
   --delay MS        run only the cases with this round trip to Postgres, or give it to the shapes
-  --stalls LIST     run only the cases with some of none,lock,standby,disk, or give them to the shapes
+  --stalls LIST     do the same for some of the stalls none,lock,standby,disk
   --subscribe yes   give each process of Halo a subscriber and a job
   --standby yes|no  run only with, or only without, a synchronous standby
   --against WORKER  also compare with the worker of another build (bench/README.md)
