@@ -1,6 +1,8 @@
 // The worker that writes to a Store.
 
+#include <atomic>
 #include <charconv>
+#include <future>
 #include <optional>
 
 #include <shop.h>
@@ -47,16 +49,17 @@ class Followers {
     outbox_ = OrDie(store.RunOutbox("statements", kAccounts, send, {.starts_at_end = true}));
     engine::Checkpoint end;
     OrDie(store.Read([&](const engine::Reader& state) { end = state.End(kAccounts); }));
-    subscriber_ = std::jthread([this, &store, end](const std::stop_token& stop) {
+    subscriber_ = std::async(std::launch::async, [this, &store, end] {
       engine::Subscription events = store.Subscribe(kAccounts, end);
-      while (!stop.stop_requested()) {
+      while (!is_stopping_) {
         NotePage(OrDie(events.Next(std::chrono::milliseconds(250))));
       }
     });
   }
 
   void PrintDeliveries(const Schedule& schedule) {
-    subscriber_ = {};
+    is_stopping_ = true;
+    subscriber_.get();
     for (const auto& [end, latency] : deliveries_) {
       if (end >= schedule.begin && end < schedule.end) {
         std::cout << "delivery " << MicrosOf(latency) << "\n";
@@ -76,7 +79,8 @@ class Followers {
 
   std::unique_ptr<engine::Job> outbox_;
   std::vector<TimedWrite> deliveries_;
-  std::jthread subscriber_;
+  std::atomic<bool> is_stopping_ = false;
+  std::future<void> subscriber_;
 };
 
 class HaloDatabase {

@@ -25,16 +25,6 @@ struct Finish {
   void operator()(PGconn* connection) const { PQfinish(connection); }
 };
 
-// libpq gives no SQLSTATE for a refused connection.
-std::string WithAdviceIfFull(std::string message) {
-  if (message.find("too many clients") == std::string::npos &&
-      message.find("remaining connection slots") == std::string::npos) {
-    return message;
-  }
-  return message.erase(message.find_last_not_of('\n') + 1) +
-         "; each process needs about six connections, so raise max_connections or use a pooler";
-}
-
 absl::Status ConnectTo(PGconn* connection, Deadline deadline,
                        const Connection::OnBlocked& on_blocked) {
   PostgresPollingStatusType wants = PGRES_POLLING_WRITING;

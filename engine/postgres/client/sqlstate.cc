@@ -134,6 +134,16 @@ absl::Status ErrorFor(std::string_view sqlstate, std::string_view what, std::str
   return WithReason(reason, absl::Status(MeaningOf(sqlstate).code, text));
 }
 
+// libpq gives no SQLSTATE for a refused connection.
+std::string WithAdviceIfFull(std::string message) {
+  if (message.find("too many clients") == std::string::npos &&
+      message.find("remaining connection slots") == std::string::npos) {
+    return message;
+  }
+  return message.erase(message.find_last_not_of('\n') + 1) +
+         "; each process needs about six connections, so raise max_connections or use a pooler";
+}
+
 absl::Status WithoutAdvice(const absl::Status& status) {
   const std::string message = MessageOf(status);
   const std::size_t end = message.find("); ", message.rfind("(SQLSTATE "));

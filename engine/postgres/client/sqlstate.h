@@ -37,6 +37,9 @@ bool PrecedesCommit(std::string_view sqlstate);
 // server's, which never reaches a client; what a client may know is the Reason on it.
 absl::Status ErrorFor(std::string_view sqlstate, std::string_view what, std::string_view message);
 
+// Adds what to do if the message of a failed connect says that the server has no room.
+std::string WithAdviceIfFull(std::string message);
+
 // Removes the advice that ErrorFor adds, which is meant for a server on Halo's own database.
 absl::Status WithoutAdvice(const absl::Status& status);
 
