@@ -42,6 +42,14 @@ absl::StatusOr<PostgresPresence::Written> PostgresPresence::Write(const Pool::Le
                                                                   std::vector<Step> steps,
                                                                   Deadline deadline) {
   ASSIGN_OR_RETURN(const EpochStatements* epochs, statements_.EpochsFor(*lease, deadline));
+  // Planning these statements would cost Postgres more than running them, twice a second.
+  std::vector<const Statement*> named = {&epochs->note, &epochs->note_restore, &epochs->read};
+  for (const Step& step : steps) {
+    if (!step.statement.name.empty()) {
+      named.push_back(&step.statement);
+    }
+  }
+  RETURN_IF_ERROR(lease->Prepare(named, deadline));
   std::vector<Step> all = {{statements_.standby_ping, {}}, {epochs->note, {}}};
   AddRestoreCheck(*epochs, all);
   const std::size_t epoch_step = all.size();
@@ -49,14 +57,6 @@ absl::StatusOr<PostgresPresence::Written> PostgresPresence::Write(const Pool::Le
   for (Step& step : steps) {
     all.push_back({step.statement, std::move(step.params)});
   }
-  // Planning these statements would cost Postgres more than running them, twice a second.
-  std::vector<const Statement*> named;
-  for (const Step& step : all) {
-    if (!step.statement.name.empty()) {
-      named.push_back(&step.statement);
-    }
-  }
-  RETURN_IF_ERROR(lease->Prepare(named, deadline));
   ASSIGN_OR_RETURN(std::vector<Result> results,
                    WriteOn(*lease, statements_, all, kPresenceLockTimeout, deadline));
   const absl::StatusOr<Origin> origin = OriginOf(results[0], 0);
