@@ -24,7 +24,7 @@ constexpr std::size_t kStalledClientsEach = 8;
 Round MeasureRecovery(const StallingCluster& cluster, HaloSite& site, Stall stall,
                       engine::Duration length) {
   const engine::Duration before = Now() + length / 2;
-  const engine::Duration after = before + length + kStallLength + kRecoveryTime;
+  const engine::Duration after = before + length + kShortStall + kRecoveryTime;
   const engine::Thread stalling("stall", [&] {
     Pause(before + length - Now());
     cluster.StallWriters(stall, site.database_url());

@@ -43,15 +43,15 @@ void StallingCluster::StallWriters(Stall stall, const std::string& url) const {
       OrDie(support::Sql(
           url, absl::StrFormat("select pg_advisory_xact_lock('halo_journal'::regclass::integer, 0);"
                                " select pg_sleep(%f)",
-                               std::chrono::duration<double>(kStallLength).count())));
+                               std::chrono::duration<double>(kShortStall).count())));
       return;
     case Stall::kStandby:
       standby_->Signal(SIGSTOP);
-      Pause(kStallLength);
+      Pause(kShortStall);
       return standby_->Signal(SIGCONT);
     case Stall::kDisk:
       SetCommitDelay("100000");
-      Pause(kStallLength);
+      Pause(kShortStall);
       return SetCommitDelay("0");
   }
 }

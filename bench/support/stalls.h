@@ -24,7 +24,7 @@ enum class Stall : std::uint8_t {
 inline constexpr auto kStallNames =
     std::to_array<std::string_view>({"none", "lock", "standby", "disk"});
 
-inline constexpr engine::Duration kStallLength = std::chrono::milliseconds(300);
+inline constexpr engine::Duration kShortStall = std::chrono::milliseconds(300);
 // So long after a stall, the rate must be back at this share of what it was before.
 inline constexpr engine::Duration kRecoveryTime = std::chrono::seconds(2);
 inline constexpr double kMustOfRecovery = 0.8;
@@ -39,7 +39,7 @@ class StallingCluster {
   // From now on, commits wait for a standby that is 1 ms away. That is pg_receivewal, which flushes
   // the log as a standby does, but takes no processor time to replay it.
   void AddStandby();
-  // Stalls the writers of the database `url` for kStallLength. REQUIRES for kStandby: there is one.
+  // Stalls the writers of the database `url` for kShortStall. REQUIRES for kStandby: there is one.
   void StallWriters(Stall stall, const std::string& url) const;
 
  private:

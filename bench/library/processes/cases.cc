@@ -12,46 +12,47 @@
 namespace bench {
 namespace {
 
-const std::vector<Load> kLoads = {
+const std::vector<ServiceLoad> kLoads = {
     {"any", "any account"},
     {"own", "own account"},
     {"orders", "orders"},
     {"shared", "16 shared accounts"},
     {"pinned", "pinned writes"},
     {"mixed", "1 write in 20 pinned"},
-    {"p99", "p99 at 1,000 writes a second", Load::Shows::kP99, 1000},
-    {"idle-feed", "commit to subscriber at 20 writes a second", Load::Shows::kDelivery, 20},
-    {"busy-feed", "commit to subscriber at 400 writes a second", Load::Shows::kDelivery, 400}};
+    {"p99", "p99 at 1,000 writes a second", ServiceLoad::Shows::kP99, 1000},
+    {"idle-feed", "commit to subscriber at 20 writes a second", ServiceLoad::Shows::kDelivery, 20},
+    {"busy-feed", "commit to subscriber at 400 writes a second", ServiceLoad::Shows::kDelivery,
+     400}};
 
-const std::vector<Case> kCases = {{{"any", {1, 1}}},
-                                  {{"any", {1, 24}}},
-                                  {{"any", {3, 1}}},
-                                  {{"any", {8, 1}}, {0.65, 1}},
-                                  {{"any", {16, 1}}},
-                                  {{"any", {3, 8}}},
-                                  {{"any", {8, 8}}, {2, 4}},
-                                  {{"any", {32, 4}}, {0.65, 2}},
-                                  {{"own", {1, 1}}, {{}, 1}},
-                                  {{"own", {1, 24}}, {{}, 2}},
-                                  {{"own", {3, 1}}, {0.65, 1}},
-                                  {{"own", {8, 1}}, {0.5, 1}},
-                                  {{"own", {16, 1}}, {}, {0.55, 1}},
-                                  {{"own", {32, 1}}, {}, {0.4, 1}},
-                                  {{"own", {16, 1}, 5}, {}, {0.6, 1.5}},
-                                  {{"own", {3, 8}}, {1, 2}},
-                                  {{"own", {8, 8}}, {1.4, 3}},
-                                  {{"orders", {3, 8}}},
-                                  {{"shared", {3, 8}}},
-                                  {{"pinned", {3, 8}}},
-                                  {{"p99", {8, 8}}, {2}},
-                                  {{"idle-feed", {8, 1}}},
-                                  {{"busy-feed", {8, 1}}},
-                                  {{"own", {16, 1}, 1, Stall::kLock}},
-                                  {{"own", {16, 1}, 1, Stall::kStandby}},
-                                  {{"own", {16, 1}, 1, Stall::kDisk}},
-                                  {{"mixed", {16, 1}, 1, Stall::kLock}},
-                                  {{"mixed", {16, 1}, 1, Stall::kStandby}},
-                                  {{"mixed", {16, 1}, 1, Stall::kDisk}}};
+const std::vector<ServiceCase> kServiceCases = {{{"any", {1, 1}}},
+                                                {{"any", {1, 24}}},
+                                                {{"any", {3, 1}}},
+                                                {{"any", {8, 1}}, {0.65, 1}},
+                                                {{"any", {16, 1}}},
+                                                {{"any", {3, 8}}},
+                                                {{"any", {8, 8}}, {2, 4}},
+                                                {{"any", {32, 4}}, {0.65, 2}},
+                                                {{"own", {1, 1}}, {{}, 1}},
+                                                {{"own", {1, 24}}, {{}, 2}},
+                                                {{"own", {3, 1}}, {0.65, 1}},
+                                                {{"own", {8, 1}}, {0.5, 1}},
+                                                {{"own", {16, 1}}, {}, {0.55, 1}},
+                                                {{"own", {32, 1}}, {}, {0.4, 1}},
+                                                {{"own", {16, 1}, 5}, {}, {0.6, 1.5}},
+                                                {{"own", {3, 8}}, {1, 2}},
+                                                {{"own", {8, 8}}, {1.4, 3}},
+                                                {{"orders", {3, 8}}},
+                                                {{"shared", {3, 8}}},
+                                                {{"pinned", {3, 8}}},
+                                                {{"p99", {8, 8}}, {2}},
+                                                {{"idle-feed", {8, 1}}},
+                                                {{"busy-feed", {8, 1}}},
+                                                {{"own", {16, 1}, 1, Stall::kLock}},
+                                                {{"own", {16, 1}, 1, Stall::kStandby}},
+                                                {{"own", {16, 1}, 1, Stall::kDisk}},
+                                                {{"mixed", {16, 1}, 1, Stall::kLock}},
+                                                {{"mixed", {16, 1}, 1, Stall::kStandby}},
+                                                {{"mixed", {16, 1}, 1, Stall::kDisk}}};
 
 template <class Item>
 std::vector<Item> OrOnly(const std::vector<Item>& items, Item fallback) {
@@ -63,14 +64,14 @@ bool Admits(const std::vector<Item>& chosen, const Item& item) {
   return chosen.empty() || std::ranges::count(chosen, item) > 0;
 }
 
-std::vector<Case> CasesOfShapes(const CaseChoice& choice) {
-  std::vector<Case> cases;
+std::vector<ServiceCase> CasesOfShapes(const CaseChoice& choice) {
+  std::vector<ServiceCase> cases;
   for (const std::string& load : OrOnly<std::string>(choice.loads, "own")) {
     for (const Shape shape : choice.shapes) {
       for (const Stall stall : OrOnly(choice.stalls, Stall::kNone)) {
         const ServiceSetup setup{load, shape, choice.delay_ms.value_or(1), stall};
-        const auto known = std::ranges::find(kCases, setup, &Case::setup);
-        cases.push_back(known == kCases.end() ? Case{setup} : *known);
+        const auto known = std::ranges::find(kServiceCases, setup, &ServiceCase::setup);
+        cases.push_back(known == kServiceCases.end() ? ServiceCase{setup} : *known);
       }
     }
   }
@@ -79,7 +80,7 @@ std::vector<Case> CasesOfShapes(const CaseChoice& choice) {
 
 absl::Status AddListItem(const std::string& flag, const std::string& item, CaseChoice& choice) {
   if (flag == "--loads") {
-    if (std::ranges::count(kLoads, item, &Load::name) == 0) {
+    if (std::ranges::count(kLoads, item, &ServiceLoad::name) == 0) {
       return absl::InvalidArgumentError("there is no load '" + item + "'");
     }
     choice.loads.push_back(item);
@@ -134,21 +135,21 @@ absl::Status ApplyCaseFlag(const std::string& flag, const std::string& value, Ca
   return absl::OkStatus();
 }
 
-const Load& LoadOf(const Case& one) {
-  return *std::ranges::find(kLoads, one.setup.load, &Load::name);
+const ServiceLoad& LoadOf(const ServiceCase& one) {
+  return *std::ranges::find(kLoads, one.setup.load, &ServiceLoad::name);
 }
 
-std::vector<Case> ChosenCases(const CaseChoice& choice) {
-  std::vector<Case> cases = choice.shapes.empty() ? kCases : CasesOfShapes(choice);
-  std::erase_if(cases, [&](const Case& one) {
+std::vector<ServiceCase> ChosenCases(const CaseChoice& choice) {
+  std::vector<ServiceCase> cases = choice.shapes.empty() ? kServiceCases : CasesOfShapes(choice);
+  std::erase_if(cases, [&](const ServiceCase& one) {
     return !Admits(choice.loads, one.setup.load) || !Admits(choice.stalls, one.setup.stall) ||
            choice.delay_ms.value_or(one.setup.delay_ms) != one.setup.delay_ms;
   });
-  for (Case& one : cases) {
-    const Load& load = LoadOf(one);
+  for (ServiceCase& one : cases) {
+    const ServiceLoad& load = LoadOf(one);
     one.setup.writes_per_second = load.writes_per_second;
     one.setup.subscribes =
-        choice.subscribes.value_or(false) || load.shows == Load::Shows::kDelivery;
+        choice.subscribes.value_or(false) || load.shows == ServiceLoad::Shows::kDelivery;
     if (one.setup.subscribes) {
       one.of_message_db = {};  // It has no subscribers here.
     }

@@ -14,7 +14,7 @@
 
 namespace bench {
 
-struct Load {
+struct ServiceLoad {
   enum class Shows : std::uint8_t { kRate, kP99, kDelivery };
 
   std::string name;
@@ -28,7 +28,7 @@ struct Bounds {
   std::optional<double> aim = {};
 };
 
-struct Case {
+struct ServiceCase {
   ServiceSetup setup;
   Bounds of_message_db = {};
   Bounds of_eight = {};  // If it has a must, the case is also compared with Halo's own 8x1.
@@ -49,7 +49,7 @@ struct CaseChoice {
 // Applies one of the part's flags. Fails with kInvalidArgument.
 absl::Status ApplyCaseFlag(const std::string& flag, const std::string& value, CaseChoice& choice);
 
-std::vector<Case> ChosenCases(const CaseChoice& choice);
-const Load& LoadOf(const Case& one);
+std::vector<ServiceCase> ChosenCases(const CaseChoice& choice);
+const ServiceLoad& LoadOf(const ServiceCase& one);
 
 }  // namespace bench

@@ -62,7 +62,7 @@ class Followers {
     subscriber_.get();
     for (const auto& [end, latency] : deliveries_) {
       if (end >= schedule.begin && end < schedule.end) {
-        std::cout << "delivery " << MicrosOf(latency) << "\n";
+        std::cout << "delivery " << WholeMicros(latency) << "\n";
       }
     }
   }

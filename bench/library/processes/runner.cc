@@ -29,7 +29,7 @@ struct Sides {
   const Side* other_build = nullptr;
 };
 
-std::string WorkOf(const Case& one, bool has_standby) {
+std::string WorkOf(const ServiceCase& one, bool has_standby) {
   const ServiceSetup& setup = one.setup;
   std::string work =
       absl::StrFormat("%s, %dx%d", LoadOf(one).work, setup.shape.processes, setup.shape.threads);
@@ -43,7 +43,8 @@ std::string WorkOf(const Case& one, bool has_standby) {
   return work;
 }
 
-void AddRows(const Case& one, const std::string& work, const Sides& sides, std::vector<Row>& rows) {
+void AddRows(const ServiceCase& one, const std::string& work, const Sides& sides,
+             std::vector<Row>& rows) {
   using Figure = double ServiceFigures::*;
   const auto add = [&](Target target, Figure own, const Side* baseline, Figure theirs = nullptr) {
     if (baseline == nullptr) {
@@ -62,11 +63,11 @@ void AddRows(const Case& one, const std::string& work, const Sides& sides, std::
     add({work, "before the stall", Measure::kRate, kMustOfRecovery}, kAfter, sides.halo,
         &ServiceFigures::rate);
     add({work, other, Measure::kRate, kMustOfOtherBuild}, kAfter, sides.other_build);
-  } else if (LoadOf(one).shows == Load::Shows::kDelivery) {
+  } else if (LoadOf(one).shows == ServiceLoad::Shows::kDelivery) {
     constexpr Figure kDelivery = &ServiceFigures::delivery_us;
     add({work, "the write", Measure::kTime}, kDelivery, sides.halo, &ServiceFigures::p50_us);
     add({work, other, Measure::kTime}, kDelivery, sides.other_build);
-  } else if (LoadOf(one).shows == Load::Shows::kP99) {
+  } else if (LoadOf(one).shows == ServiceLoad::Shows::kP99) {
     add({work, "message-db", Measure::kTime, must, aim}, &ServiceFigures::p99_us, sides.message_db);
     add({work, other, Measure::kTime}, &ServiceFigures::p99_us, sides.other_build);
   } else {
@@ -96,13 +97,13 @@ class CaseRunner {
 
   void AddStandby() { cluster_.AddStandby(); }
 
-  void Run(const Case& one, std::vector<Row>& rows) const {
+  void Run(const ServiceCase& one, std::vector<Row>& rows) const {
     std::deque<Side> all;
     const auto add_halo = [&](const std::string& worker, const ServiceSetup& setup) {
       return &all.emplace_back(worker, cluster_, OrDie(postgres().CreateDatabase("case")), setup);
     };
     Sides sides{add_halo(HALO_WORKER, one.setup)};
-    if (one.setup.stall == Stall::kNone && LoadOf(one).shows != Load::Shows::kDelivery) {
+    if (one.setup.stall == Stall::kNone && LoadOf(one).shows != ServiceLoad::Shows::kDelivery) {
       const std::string url = OrDie(postgres().CreateDatabase("case", "message_store"));
       sides.message_db = &all.emplace_back(HALO_MESSAGE_DB_WORKER, cluster_,
                                            support::WithRole(url, "message_store"), one.setup);
@@ -156,7 +157,7 @@ void CompareProcesses(const CaseChoice& choice, int rounds, engine::Duration len
     if (has_standby) {
       runner.AddStandby();
     }
-    for (const Case& one : ChosenCases(choice)) {
+    for (const ServiceCase& one : ChosenCases(choice)) {
       if (has_standby || one.setup.stall != Stall::kStandby) {
         runner.Run(one, rows);
       }

@@ -63,7 +63,7 @@ double ProcessorTimeSince(std::map<pid_t, double> before, const std::vector<pid_
 struct Service::Report {
   double CountEnded(engine::Duration from, engine::Duration length) const {
     return static_cast<double>(std::ranges::count_if(ends_us, [&](std::int64_t end) {
-      return end >= MicrosOf(from) && end < MicrosOf(from + length);
+      return end >= WholeMicros(from) && end < WholeMicros(from + length);
     }));
   }
 
@@ -121,7 +121,7 @@ ServiceFigures Service::Run(engine::Duration length) {
 
   const engine::Duration warm_up = Now() + kNotice;
   const engine::Duration begin = warm_up + std::min(length / 2, kLongestWarmUp);
-  const engine::Duration recovered = length + kStallLength + kRecoveryTime;
+  const engine::Duration recovered = length + kShortStall + kRecoveryTime;
   const engine::Duration end = begin + length + (setup_.stall == Stall::kNone ? 0 : 1) * recovered;
   const std::string times =
       absl::StrFormat("%d %d %d", warm_up.count(), begin.count(), end.count());

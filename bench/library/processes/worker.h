@@ -72,7 +72,7 @@ struct WriterTally {
   std::vector<TimedWrite> measured;
 };
 
-inline std::int64_t MicrosOf(engine::Duration time) {
+inline std::int64_t WholeMicros(engine::Duration time) {
   return time / std::chrono::microseconds(1);
 }
 
@@ -159,7 +159,8 @@ inline Schedule RunWriters(const Assignment& assignment, const std::vector<Write
   SleepUntil(schedule.end + std::chrono::milliseconds(50));
   for (const WriterTally& tally : tallies) {
     for (const auto& [end, latency] : tally.measured) {
-      std::cout << "write " << MicrosOf(end - schedule.begin) << " " << MicrosOf(latency) << "\n";
+      std::cout << "write " << WholeMicros(end - schedule.begin) << " " << WholeMicros(latency)
+                << "\n";
     }
     PrintWrites(tally.acknowledged);
   }
