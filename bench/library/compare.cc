@@ -4,7 +4,8 @@
 
 namespace bench {
 
-void Interleave(int rounds, std::size_t contenders, absl::FunctionRef<void(std::size_t)> measure) {
+void MeasureInTurns(int rounds, std::size_t contenders,
+                    absl::FunctionRef<void(std::size_t)> measure) {
   for (int round = 0; round < rounds; ++round) {
     for (std::size_t turn = 0; turn < contenders; ++turn) {
       measure((round + turn) % contenders);
@@ -16,8 +17,8 @@ void Compare(int rounds, const Target& target, const std::vector<Contender>& con
              std::vector<Row>& rows) {
   std::cerr << "measuring: " << target.work << "\n";
   std::vector<std::vector<double>> figures(contenders.size());
-  Interleave(rounds, contenders.size(),
-             [&](std::size_t i) { figures[i].push_back(contenders[i].measure()); });
+  MeasureInTurns(rounds, contenders.size(),
+                 [&](std::size_t i) { figures[i].push_back(contenders[i].measure()); });
   for (std::size_t i = 1; i < contenders.size(); ++i) {
     Target& own = rows.emplace_back(Row{target, {}}).target;
     own.baseline = contenders[i].name;

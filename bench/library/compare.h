@@ -22,7 +22,8 @@ struct Contender {
 };
 
 // Calls `measure` with each contender's index in every round, and with a different one first.
-void Interleave(int rounds, std::size_t contenders, absl::FunctionRef<void(std::size_t)> measure);
+void MeasureInTurns(int rounds, std::size_t contenders,
+                    absl::FunctionRef<void(std::size_t)> measure);
 
 // Measures all in that way. Adds a row for each but the first, which is Halo.
 void Compare(int rounds, const Target& target, const std::vector<Contender>& contenders,

@@ -12,9 +12,9 @@
 namespace bench {
 namespace {
 
-struct Side {
-  Side(const std::string& worker, const StallingCluster& cluster, const std::string& url,
-       const ServiceSetup& setup)
+struct CaseSide {
+  CaseSide(const std::string& worker, const StallingCluster& cluster, const std::string& url,
+           const ServiceSetup& setup)
       : service(worker, cluster, url, setup) {}
 
   Service service;
@@ -22,11 +22,11 @@ struct Side {
 };
 
 // A case has only the sides that it needs. The others are null.
-struct Sides {
-  const Side* halo = nullptr;
-  const Side* message_db = nullptr;
-  const Side* eight = nullptr;
-  const Side* other_build = nullptr;
+struct CaseSides {
+  const CaseSide* halo = nullptr;
+  const CaseSide* message_db = nullptr;
+  const CaseSide* eight = nullptr;
+  const CaseSide* other_build = nullptr;
 };
 
 std::string WorkOf(const ServiceCase& one, bool has_standby) {
@@ -43,10 +43,11 @@ std::string WorkOf(const ServiceCase& one, bool has_standby) {
   return work;
 }
 
-void AddRows(const ServiceCase& one, const std::string& work, const Sides& sides,
+void AddRows(const ServiceCase& one, const std::string& work, const CaseSides& sides,
              std::vector<Row>& rows) {
   using Figure = double ServiceFigures::*;
-  const auto add = [&](Target target, Figure own, const Side* baseline, Figure theirs = nullptr) {
+  const auto add = [&](Target target, Figure own, const CaseSide* baseline,
+                       Figure theirs = nullptr) {
     if (baseline == nullptr) {
       return;
     }
@@ -98,11 +99,11 @@ class CaseRunner {
   void AddStandby() { cluster_.AddStandby(); }
 
   void Run(const ServiceCase& one, std::vector<Row>& rows) const {
-    std::deque<Side> all;
+    std::deque<CaseSide> all;
     const auto add_halo = [&](const std::string& worker, const ServiceSetup& setup) {
       return &all.emplace_back(worker, cluster_, OrDie(postgres().CreateDatabase("case")), setup);
     };
-    Sides sides{add_halo(HALO_WORKER, one.setup)};
+    CaseSides sides{add_halo(HALO_WORKER, one.setup)};
     if (one.setup.stall == Stall::kNone && LoadOf(one).shows != ServiceLoad::Shows::kDelivery) {
       const std::string url = OrDie(postgres().CreateDatabase("case", "message_store"));
       sides.message_db = &all.emplace_back(HALO_MESSAGE_DB_WORKER, cluster_,
@@ -121,8 +122,8 @@ class CaseRunner {
 
     const std::string work = WorkOf(one, cluster_.has_standby());
     std::cerr << "measuring: " << work << "\n";
-    Interleave(rounds_, all.size(),
-               [&](std::size_t i) { all[i].rounds.push_back(all[i].service.Run(length_)); });
+    MeasureInTurns(rounds_, all.size(),
+                   [&](std::size_t i) { all[i].rounds.push_back(all[i].service.Run(length_)); });
     AddRows(one, work, sides, rows);
     DropDatabases();
   }
