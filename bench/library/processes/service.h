@@ -28,7 +28,7 @@ struct ServiceSetup {
   bool operator==(const ServiceSetup&) const = default;
 };
 
-// What one run has measured. Times are microseconds.
+// Service::Run returns these figures of one run. Its times are microseconds.
 struct ServiceFigures {
   double rate = 0;
   double rate_after_stall = 0;
