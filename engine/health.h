@@ -56,6 +56,18 @@ struct LostWrites {
   std::vector<std::string> streams = {};  // Those of your streams that have lost records.
 };
 
+// Whether the store has every write that was acknowledged (docs/operate/vouching.md).
+enum class HistoryState {
+  kWhole,
+  kKnownLoss,  // It lacks writes that a process or a snapshot had. Timers wait.
+  kUnknown,    // It was restored or copied, and nobody vouches for it. All jobs wait.
+};
+
+struct HistoryHealth {
+  HistoryState state = HistoryState::kUnknown;
+  std::string sentence = {};  // It names the state, who vouches, and what to do.
+};
+
 struct StoreHealth {
   // Ok if this process can read and write, and otherwise why not. Failing jobs and stopped keys
   // leave it Ok, because another process would have them too.
@@ -68,9 +80,10 @@ struct StoreHealth {
   std::vector<Clash> clashes = {};            // At most 100 of each index.
   // An entry stays until that process stops. It fails no call, and leaves `ready` Ok.
   std::vector<DifferingTable> differing_tables = {};
-  // It has an entry for each of the last 100 losses since Open, the oldest first. It leaves `ready`
-  // Ok, and is empty while the tables are being rebuilt.
+  // It has an entry for a loss that the snapshots showed at Open, and for each later one: at most
+  // 100, the oldest first. It leaves `ready` Ok, and is empty while the tables are being rebuilt.
   std::vector<LostWrites> lost_writes = {};
+  HistoryHealth history = {};  // It leaves `ready` Ok, because reads and writes go on.
 };
 
 }  // namespace engine::inline libhalo

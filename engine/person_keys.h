@@ -1,5 +1,5 @@
 // Events can never be removed, so seal the personal fields in them under a key for each person.
-// Store::Erase (engine/store.h) destroys one key. docs/library/removing-data.md is the manual.
+// An erasure destroys that key. docs/library/removing-data.md is the manual.
 
 #pragma once
 
@@ -31,6 +31,10 @@ class PersonKeys : public StateTable<std::string> {
   // kInvalidArgument for bytes that Seal did not make.
   absl::StatusOr<std::optional<std::string>> Open(const Reader& state, const std::string& person,
                                                   std::string_view sealed) const;
+
+  // Returns the change that erases a person, so that a decision can guard and announce it. The
+  // store purges the key within seconds. Store::Erase (engine/store.h) also waits for that.
+  Change Erase(std::string person) const { return Remove(std::move(person)); }
 
  private:
   const std::string* FindKey(const Reader& state, const std::string& person) const;

@@ -416,12 +416,21 @@ class Store {
   void PurgeAsync(const Stream& table, std::optional<Duration> timeout,
                   Callback<absl::Status> done);
 
-  // Removes and purges a person's key, so that nobody can open what was sealed for that person. If
-  // a restore brings the key back, this process erases it again. After any error, repeat the call.
+  // Removes and purges the keys of persons, so that nobody can open what was sealed for them. Calls
+  // that wait together share one purge. If a restore brings a key back, any process that knew of
+  // its removal erases it again. Each step has the timeout. After any error, repeat the call.
   absl::Status Erase(const PersonKeys& keys, const std::string& person,
+                     std::optional<Duration> timeout = {});
+  absl::Status Erase(const PersonKeys& keys, std::vector<std::string> persons,
                      std::optional<Duration> timeout = {});
   void EraseAsync(const PersonKeys& keys, std::string person, std::optional<Duration> timeout,
                   Callback<absl::Status> done);
+  void EraseAsync(const PersonKeys& keys, std::vector<std::string> persons,
+                  std::optional<Duration> timeout, Callback<absl::Status> done);
+
+  // Lets the jobs of all processes go on after a restore or a loss (StoreHealth::history). Call it
+  // only once a person has checked what the lost writes did. It does nothing in a whole store.
+  absl::Status ConfirmRestore();
 
   // Lets processes that do not declare the unique index `name` write to `table` again. Call it in
   // the release that no longer declares the index; it does nothing if the store has no such index.

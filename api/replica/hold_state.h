@@ -3,13 +3,15 @@
 
 #pragma once
 
+#include "engine/backend/verdict.h"
 #include "engine/base/mutex.h"
 
 namespace api {
 
-inline constexpr char kHeldMessage[] =
-    "the store was restored or copied, and no replica remembers its later kills and revocations; "
-    "start a replica that does, or repeat them and run `halo recover confirm --reason TEXT`";
+inline std::string HeldMessage() {
+  return engine::DescribeHistory(engine::HistoryState::kUnknown, engine::Witness::kNobody,
+                                 engine::StoreUser::kServer);
+}
 
 // Thread-safe; only AwaitEnd blocks.
 class HoldState {

@@ -76,7 +76,7 @@ Readiness::State Readiness::LifecycleState() const {
     return {"shutting_down", "the server is shutting down"};
   }
   if (store_.hold().is_held()) {
-    return {"not_ready", kHeldMessage};
+    return {"not_ready", HeldMessage()};
   }
   return serving_ ? State{"ok", ""} : State{"not_ready", "the server is starting"};
 }

@@ -69,7 +69,8 @@ absl::StatusOr<std::unique_ptr<Store>> Store::Open(engine::Engine& engine, Proje
     return row && row->keyed;
   });
   setup.lineage = {projections::LineageFormat(),
-                   std::bind_front(&StoreIdentity::known_id, store->identity_)};
+                   std::bind_front(&StoreIdentity::known_id, store->identity_),
+                   options.detached_id};
   const bool keeps = options.keeping.main && options.keeping.audit;
   if (keeps) {
     setup.before_replay = std::bind_front(&Store::StartKeeping, store.get(), options.keeping,

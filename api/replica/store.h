@@ -26,6 +26,7 @@ struct StoreOptions : engine::RuntimeOptions {
   // Of the newest records and what is made of them, kept for those who watch.
   std::size_t recent_bytes = std::size_t{16} << 20;
   KeepingOptions keeping = {};
+  std::string detached_id = {};  // As LineageOptions::detached_id.
 };
 
 class Store {

@@ -18,11 +18,8 @@ std::string IdOrNone(const std::string& id) {
 
 Flag::Setter StoreIdTo(std::string& out, bool takes_none) {
   return [&out, takes_none](const std::string& text) {
-    constexpr std::size_t kUuidLength = 36;
     out = engine::LowerCase(engine::Trim(text, " \t\r\n"));
-    const bool is_id = out.size() == kUuidLength &&
-                       out.find_first_not_of("0123456789abcdef-") == std::string::npos;
-    return is_id || out.empty() || (takes_none && out == kNoStoreId)
+    return IsStoreId(out) || out.empty() || (takes_none && out == kNoStoreId)
                ? absl::OkStatus()
                : absl::InvalidArgumentError(
                      std::string("must be an id that `halo store id` printed") +
@@ -31,6 +28,12 @@ Flag::Setter StoreIdTo(std::string& out, bool takes_none) {
 }
 
 }  // namespace
+
+bool IsStoreId(std::string_view text) {
+  constexpr std::size_t kUuidLength = 36;
+  return text.size() == kUuidLength &&
+         text.find_first_not_of("0123456789abcdef-") == std::string_view::npos;
+}
 
 std::vector<Flag> StoreIdentityFlags(KeepingOptions& options) {
   return {

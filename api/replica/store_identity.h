@@ -17,6 +17,8 @@ namespace api {
 // `--accept-store` takes this for a store without an id.
 inline constexpr char kNoStoreId[] = "none";
 
+bool IsStoreId(std::string_view text);
+
 std::vector<Flag> StoreIdentityFlags(KeepingOptions& options);
 
 // Thread-safe; never blocks on the store.

@@ -192,10 +192,9 @@ absl::StatusOr<bool> UnusedFolders::IsEarlierClone(const SnapshotDirectory& fold
   const engine::ViewPtr view = store_.main().Last();
   const engine::Lineage& own = projections::LineageIn(*view);
   return std::ranges::all_of(lineages, [&own](const engine::Lineage& other) {
-    // An id begins with the time at which it was made.
     return GUARD("folders.earlier-clone", !OriginalOf(other).empty() &&
                                               OriginalOf(other) == OriginalOf(own) &&
-                                              other.newest().store_id < own.newest().store_id);
+                                              other.DetachmentId() < own.DetachmentId());
   });
 }
 

@@ -1,5 +1,6 @@
 #include "api/resources/delay_clock.h"
 
+#include "engine/backend/verdict.h"
 #include "engine/base/checksum.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -11,37 +12,37 @@ std::int64_t BootMicros() {
   return engine::SystemClock().SinceBoot() / std::chrono::microseconds(1);
 }
 
-// A data directory always has the epoch 1, and any start may be one from a backup.
-std::uint64_t IncarnationOf(const engine::Life& life, const std::string& replica) {
-  const bool is_own = GUARD_AGAINST("deletion.each-start", life.epoch == 1);
-  return engine::Checksum64(life.origin.id + "/" + (is_own ? replica : std::to_string(life.epoch)));
-}
-
 }  // namespace
 
+absl::StatusOr<DelayClock::Reading> DelayClock::Ask(Store& store) {
+  ASSIGN_OR_RETURN(const engine::Timestamp now, store.clock().Now());
+  const std::int64_t offset = now.micros - BootMicros();
+  const auto deadline = engine::Deadline::After(std::chrono::seconds(4));
+  ASSIGN_OR_RETURN(const engine::Life life, store.engine().presence().NoteLife(deadline));
+  ASSIGN_OR_RETURN(const engine::Verdict verdict, engine::ReadVerdict(store.engine(), deadline));
+  if (verdict.witness == engine::Witness::kNobody || verdict.has_new_timeline) {
+    return absl::UnavailableError("nobody has vouched for the database yet");
+  }
+  const bool is_doubted = GUARD_AGAINST("deletion.after-doubt", verdict.doubted_at.micros != 0);
+  return Reading{offset, life,
+                 engine::Checksum64(is_doubted ? std::to_string(verdict.doubted_at.micros) : "")};
+}
+
 absl::StatusOr<projections::DelayStart> DelayClock::Read(Store& store) {
-  const absl::StatusOr<engine::Timestamp> now = store.clock().Now();
-  {
-    const engine::MutexLock lock(mutex_);
-    offset_micros_ = now.ok() ? std::optional(now->micros - BootMicros()) : std::nullopt;
-  }
-  RETURN_IF_ERROR(now.status());
-  const auto heard = store.runtime().roster().heard();
-  if (heard == nullptr) {
-    return absl::UnavailableError("the store has acknowledged no heartbeat yet");
-  }
-  ASSIGN_OR_RETURN(const engine::Life life, store.engine().presence().NoteLife(
-                                                engine::Deadline::After(std::chrono::seconds(2))));
-  return projections::DelayStart{*now, IncarnationOf(life, heard->self)};
+  const absl::StatusOr<Reading> reading = Ask(store);
+  const engine::MutexLock lock(mutex_);
+  last_ = reading.ok() ? std::optional(*reading) : std::nullopt;
+  RETURN_IF_ERROR(reading.status());
+  return projections::DelayStart{{reading->offset_micros + BootMicros()}, reading->period};
 }
 
 projections::DelayStart DelayClock::Estimate(Store& store) const {
   const auto heard = store.runtime().roster().heard();
   const engine::MutexLock lock(mutex_);
-  if (!offset_micros_ || heard == nullptr) {
+  if (!last_ || heard == nullptr || heard->pulse.life != last_->life) {
     return {};
   }
-  return {{*offset_micros_ + BootMicros()}, IncarnationOf(heard->pulse.life, heard->self)};
+  return {{last_->offset_micros + BootMicros()}, last_->period};
 }
 
 }  // namespace api

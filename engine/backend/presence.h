@@ -55,6 +55,18 @@ struct Pulse {
   std::vector<Replica> replicas;  // Who spoke within kPresenceTime, by name; ourselves included.
 };
 
+// What a database tells of its own past (engine/backend/verdict.h). A store in one process has the
+// defaults.
+struct Whereabouts {
+  // It names the tables that hold the store. A restart and a failover keep it, and a restored dump
+  // or a copy has another.
+  std::string location;
+  std::int32_t timeline = 0;  // A promotion changes it. It is zero if the server does not tell it.
+  // This server has a new timeline, and was not yet running at the newest heartbeat. Whoever notes
+  // its life marks the store as a backup in the same commit, and from then on this is false.
+  bool is_promoted_backup = false;
+};
+
 // Thread-safe. Calls block on the store, at most until their deadline.
 class Presence {
  public:
@@ -75,10 +87,10 @@ class Presence {
     return absl::UnimplementedError("this backend proves itself only by beats");
   }
 
-  // Names the tables that hold the store. A restart and a failover keep the name, and a restored
-  // dump or a copy has another. It is empty if the backend cannot tell. Writes nothing, and fails
-  // as a read does.
-  virtual absl::StatusOr<std::string> ReadLocation(Deadline /*deadline*/) { return ""; }
+  // Writes nothing, and fails as a read does.
+  virtual absl::StatusOr<Whereabouts> ReadWhereabouts(Deadline /*deadline*/) {
+    return Whereabouts();
+  }
 };
 
 }  // namespace engine::inline libhalo

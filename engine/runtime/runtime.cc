@@ -4,6 +4,7 @@
 
 #include "engine/backend/row_damage.h"
 #include "engine/backend/stream_name.h"
+#include "engine/backend/verdict.h"
 #include "engine/base/fair_queue.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -80,6 +81,7 @@ ClockStore ClockOfOwnStore(Engine& engine, const Follower& main) {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<Runtime>> Runtime::Start(Engine& engine, RuntimeSetup setup) {
+  RETURN_IF_ERROR(CheckNotMoved(engine, Deadline::Infinite()));
   Parts parts{std::make_unique<Follower>(std::move(setup.main)),
               std::make_unique<Follower>(std::move(setup.audit)),
               Snapshots::Open(setup.options.snapshots, engine.history_changes_at_open() > 0)};
@@ -111,6 +113,7 @@ Runtime::Runtime(Engine& engine, Parts parts, const RuntimeSetup& setup)
       checkpoint_options_(setup.options.checkpoints),
       checkpointed_(setup.checkpointed),
       wants_snapshots_(!setup.options.snapshots.dir.empty()),
+      lineage_stream_(setup.lineage.format.stream),
       audit_(engine.journal(), std::move(parts.audit), CoalescerOptionsOf(setup), setup.on_rebuilt),
       main_(engine.journal(), std::move(parts.main), CoalescerOptionsOf(setup), setup.on_rebuilt),
       lineage_(setup.lineage, [this] { return history_changes(); }),

@@ -78,7 +78,7 @@ class Runtime {
   // (progress goes to the log), and starts the threads. Blocks until then. A damaged stream is no
   // failure: it is stopped, see engine/state/follower.h.
   //
-  // Fails as Journal::Scan does. `engine` must outlive the result.
+  // Fails as Journal::Scan and CheckNotMoved do. `engine` must outlive the result.
   static absl::StatusOr<std::unique_ptr<Runtime>> Start(Engine& engine, RuntimeSetup setup);
   ~Runtime();
 
@@ -120,6 +120,10 @@ class Runtime {
   const CommitTimes& catch_up_times() const { return catch_up_times_; }
   // How often this replica has found a stream with another history.
   std::uint64_t history_changes();
+  // Returns the id in the main lane's last view. It is empty before the store's first write.
+  std::string store_id() const {
+    return Lineage::In(*main_.Last(), lineage_stream_).newest().store_id;
+  }
 
   // Works as WakeUpSubscription::Want.
   void WantWakeUps() {
@@ -163,6 +167,7 @@ class Runtime {
   const CheckpointOptions checkpoint_options_;
   const std::vector<StreamId> checkpointed_;
   const bool wants_snapshots_;
+  const StreamId lineage_stream_;
   Mutex later_mutex_;
   std::vector<std::function<void()>> later_ ABSL_GUARDED_BY(later_mutex_);
   Proof proof_;

@@ -128,6 +128,8 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(const Catalogue& catalogue, Options
   RETURN_IF_ERROR(writer->Run("begin immediate"));
   ASSIGN_OR_RETURN(Catalogue merged, sqlite::MergeCatalogue(*writer, catalogue));
   RETURN_IF_ERROR(sqlite::RaiseFormat(*writer, sqlite::kCurrentFormat).status());
+  // The head mark reports a loss only once.
+  RETURN_IF_ERROR(files.lost_streams > 0 ? sqlite::MarkAsBackup(*writer) : absl::OkStatus());
   RETURN_IF_ERROR(writer->Run("commit"));
   ASSIGN_OR_RETURN(files.mark, sqlite::OpenMark(files.directory, merged.size()));
   auto engine =

@@ -16,6 +16,7 @@
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/open.h"
 #include "engine/sqlite/schema.h"
+#include "engine/sqlite/state_rows.h"
 #include "engine/sqlite/stream_reader.h"
 
 namespace engine::file::inline libhalo {
@@ -32,8 +33,10 @@ absl::StatusOr<std::vector<StreamTail>> CopyAndVerify(sqlite::Connection& source
   }
   sqlite3_backup_step(backup, -1);
   RETURN_IF_ERROR(copy->StatusOf(sqlite3_backup_finish(backup)));
-  // This marks the copy as one that has no write-ahead log.
-  RETURN_IF_ERROR(copy->RunScript("pragma journal_mode = wal; pragma journal_mode = delete"));
+  RETURN_IF_ERROR(copy->RunScript("pragma journal_mode = wal"));
+  RETURN_IF_ERROR(sqlite::MarkAsBackup(*copy));
+  // This empties the copy's write-ahead log into it, and notes that it has none.
+  RETURN_IF_ERROR(copy->RunScript("pragma journal_mode = delete"));
   RETURN_IF_ERROR(sqlite::VerifyStore(*copy).status());
   ASSIGN_OR_RETURN(const Catalogue catalogue, sqlite::ReadCatalogue(*copy));
   return sqlite::ReadTails(*copy, catalogue);

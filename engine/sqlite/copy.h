@@ -10,8 +10,8 @@
 
 namespace engine::file::inline libhalo {
 
-// Fills the empty file `path` with a durable copy that has no write-ahead log, checks every page,
-// row and digest of it, and returns where its streams end.
+// Fills the empty file `path` with a durable copy that has no write-ahead log and is marked as a
+// backup. Checks every page, row and digest of it, and returns where its streams end.
 absl::StatusOr<std::vector<StreamTail>> CopyAndVerify(sqlite::Connection& source,
                                                       const std::string& path);
 

@@ -55,7 +55,7 @@ absl::Status CheckNotMoved(const std::string& dir) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(
-      "an import has moved the store out of " + dir +
+      "an import or a copy has moved the store out of " + dir +
       ", which lacks all later writes; use the target of the import or copy, or if that is empty "
       "or nobody has used it, " +
       AdviceToReclaim(dir));

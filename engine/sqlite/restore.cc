@@ -15,7 +15,6 @@
 #include "engine/sqlite/journal_tables.h"
 #include "engine/sqlite/open.h"
 #include "engine/sqlite/schema.h"
-#include "engine/sqlite/state_rows.h"
 #include "engine/sqlite/stream_reader.h"
 
 namespace engine::file::inline libhalo {
@@ -124,12 +123,6 @@ absl::StatusOr<std::vector<Record>> ReadBackupRow(sqlite::Connection& backup,
   return rows;
 }
 
-absl::Status MarkCopy(const std::string& path, const std::string& key, const std::string& value) {
-  ASSIGN_OR_RETURN(const auto copy, sqlite::Connection::Open(path, "mode=rw"));
-  RETURN_IF_ERROR(copy->RunScript("pragma journal_mode = off; pragma synchronous = full"));
-  return sqlite::WriteStateRow(*copy, {.key = key}, memory::Row{.value = value, .expires_at = {}});
-}
-
 // Does all that comes before the rename.
 absl::StatusOr<Restored> PrepareRestore(const RestoreOptions& options, sqlite::Connection& backup,
                                         const sqlite::Directory& directory,
@@ -150,11 +143,7 @@ absl::StatusOr<Restored> PrepareRestore(const RestoreOptions& options, sqlite::C
     RETURN_IF_ERROR(options.before_replacing ? options.before_replacing() : absl::OkStatus());
     RETURN_IF_ERROR(KeepStore(directory, keep));
   }
-  const auto marks = options.marks ? options.marks(rows) : std::map<std::string, std::string>();
-  for (const auto& [key, value] : marks) {
-    RETURN_IF_ERROR(MarkCopy(directory.PathOf(sqlite::kNewName), key, value));
-  }
-  return Restored{*std::move(tails), has_store, !marks.empty()};
+  return Restored{*std::move(tails), has_store};
 }
 
 }  // namespace
@@ -189,9 +178,8 @@ absl::StatusOr<Restored> RestoreBackup(const RestoreOptions& options) {
       return SyncError("removing " + directory.PathOf(name));
     }
   }
-  if (restored->is_marked) {
-    RETURN_IF_ERROR(sqlite::OpenMark(directory, restored->tails.size()).status());
-  }
+  // The head mark is that of the replaced store. If it stays, the next start only reports a loss.
+  sqlite::OpenMark(directory, restored->tails.size()).status().IgnoreError();
   return restored;
 }
 

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <functional>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -30,18 +29,16 @@ struct RestoreOptions {
   // verified. A failure ends the restore. The first runs before any file of the store changes.
   std::function<absl::Status(const BackupRows&)> check_backup = {};
   std::function<absl::Status()> before_replacing = {};
-  // This runs last, with or without a store to replace. It returns key-value rows that tell of the
-  // restore, in the place of the head mark. No process and no crash finds the backup without them.
-  std::function<std::map<std::string, std::string>(const BackupRows&)> marks = {};
   Disk* disk = &SystemDisk();
 };
 
 struct Restored {
   std::vector<StreamTail> tails;
   bool has_replaced = false;  // Otherwise `keep` was not made.
-  bool is_marked = false;
 };
 
+// The restored store is marked as a backup, so it waits for a confirmation.
+//
 // One rename replaces the store, so after a crash the directory has the old one or the backup. If
 // the old one could not be opened, the directory may be refused until the restore is repeated.
 //

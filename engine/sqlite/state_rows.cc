@@ -1,5 +1,6 @@
 #include "engine/sqlite/state_rows.h"
 
+#include "engine/backend/verdict.h"
 #include "engine/base/status_macros.h"
 
 namespace engine::sqlite::inline libhalo {
@@ -30,6 +31,11 @@ absl::Status WriteStateRow(Connection& connection, const memory::RowKey& key,
                               : "replace into halo_kv values (?, ?, ?, ?)";
   const Value expiry = row->expires_at.has_value() ? Value(row->expires_at->micros) : Value();
   return connection.Run(sql, {key.key, row->value, Signed(row->number), expiry});
+}
+
+absl::Status MarkAsBackup(Connection& connection) {
+  return WriteStateRow(connection, {.key = kLocationRow},
+                       memory::Row{.value = kBackupLocation, .expires_at = {}});
 }
 
 absl::Status StateRows::Change(const memory::RowKey& key, const Decide& decide, Deadline deadline) {

@@ -11,6 +11,9 @@ namespace engine::sqlite::inline libhalo {
 absl::Status WriteStateRow(Connection& connection, const memory::RowKey& key,
                            const std::optional<memory::Row>& row);
 
+// From now on nobody vouches for the store (engine/backend/verdict.h).
+absl::Status MarkAsBackup(Connection& connection);
+
 class StateRows final : public memory::Rows {
  public:
   StateRows(Database& database, const Clock& clock) : database_(database), clock_(clock) {}

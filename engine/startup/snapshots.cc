@@ -166,6 +166,28 @@ absl::Status Snapshots::RemoveUnused() {
              : absl::OkStatus();
 }
 
+absl::Status Snapshots::RemoveWithStateOf(const std::vector<StreamId>& streams) {
+  const MutexLock lock(saving_);
+  Lane& lane = *std::ranges::find(lanes_, "main", &Lane::name);
+  ASSIGN_OR_RETURN(std::vector<std::string> names, directory_.ListLost(lane.name));
+  ASSIGN_OR_RETURN(const std::vector<Tx> saved, directory_.List(lane.name));
+  for (const Tx tx : saved) {
+    names.push_back(SnapshotDirectory::NameOf(lane.name, tx));
+  }
+  const auto has_state = [&streams](const SavedStream& stream) {
+    return stream.fold_version != kSavedElsewhere &&
+           std::ranges::count(streams, stream.cursor.stream) > 0;
+  };
+  for (const std::string& name : names) {
+    const absl::StatusOr<SnapshotHeader> header = directory_.ReadHeader(name);
+    if (!header.ok() || std::ranges::any_of(header->streams, has_state)) {
+      RETURN_IF_ERROR(directory_.Remove(name));
+      lane.saved_rows = 0;
+    }
+  }
+  return directory_.RemoveBefore(lane.name, Tx::kBeforeFirst);  // It removes unfinished files.
+}
+
 // The old ones go only once there is a new one, because they may be all that proves a lost history.
 absl::Status Snapshots::ReplaceBefore(Tx tx) {
   const MutexLock lock(saving_);

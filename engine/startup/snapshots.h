@@ -70,6 +70,9 @@ class Snapshots {
   // Removes the main lane's snapshots if Restore could use none. They may have tables that this
   // program no longer declares, and whose purges it would not see. Fails with kUnavailable.
   absl::Status RemoveUnused();
+  // Removes the main lane's files that have the state of one of these streams, also those of lost
+  // histories. Fails with kUnavailable.
+  absl::Status RemoveWithStateOf(const std::vector<StreamId>& streams);
 
   // Leaves the main lane only snapshots from `tx` on, and saves one if it has none. Any thread may
   // call it after Start. Blocks. Fails with kUnavailable.

@@ -82,6 +82,21 @@ const Branch& Lineage::BranchAt(Tx tx) const {
   return next == branches.begin() ? unnamed : *std::prev(next);
 }
 
+std::string Lineage::DetachmentId() const {
+  std::string id;
+  for (auto branch = branches.rbegin();
+       branch != branches.rend() && branch->is_detached && branch->store_id == newest().store_id;
+       ++branch) {
+    id = branch->id;
+  }
+  return id;
+}
+
+bool Lineage::IsLaterCloneThan(const Lineage& earlier) const {
+  return newest().store_id == earlier.newest().store_id &&
+         GUARD_AGAINST("lineage.later-clone", DetachmentId() > earlier.DetachmentId());
+}
+
 absl::Status Lineage::Save(const StatePartSink& sink) const {
   for (const Branch& branch : branches) {
     RETURN_IF_ERROR(sink(SavedBytesOf(branch)));

@@ -45,6 +45,11 @@ struct Lineage final : ProjectionImage {
   // These two return a branch with empty ids for the history before the first record.
   const Branch& BranchAt(Tx tx) const;
   const Branch& newest() const { return BranchAt(Tx{UINT64_MAX}); }
+  // Returns the id of the branch that has detached the store, or an empty text. Such an id begins
+  // with the time at which it was made.
+  std::string DetachmentId() const;
+  // Whether this is a later clone under the id of `earlier`. It begins anew, and has lost nothing.
+  bool IsLaterCloneThan(const Lineage& earlier) const;
 
   std::uint64_t StateDigest() const override { return digest; }
   absl::Status Save(const StatePartSink& sink) const override;

@@ -24,8 +24,8 @@ inline constexpr std::size_t kMaxStatePartBytes = kMaxRecordBytes + 4096;
 // Takes the parts of a state, in order; an error ends the saving with it.
 using StatePartSink = std::function<absl::Status(std::string_view part)>;
 
-// The SavedVersion of a stream that keeps its state by itself (Projection::Resume). A snapshot has
-// only its cursor.
+// The SavedVersion of a stream that keeps its state by itself (Projection::Resume), or is replayed
+// at each start. A snapshot has only its cursor.
 inline constexpr std::uint32_t kSavedElsewhere = 0x7FFF'FFFF;
 
 class Projection;

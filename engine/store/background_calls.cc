@@ -49,14 +49,6 @@ void Store::PurgeAsync(const Stream& table, std::optional<Duration> timeout,
                std::move(done));
 }
 
-void Store::EraseAsync(const PersonKeys& keys, std::string person, std::optional<Duration> timeout,
-                       Callback<absl::Status> done) {
-  const auto erase = [keys, person = std::move(person)](Store& store, Duration left) {
-    return store.Erase(keys, person, left);
-  };
-  InBackground(erase, timeout, std::move(done));
-}
-
 void PastStore::OpenAsync(Store& store, const AsOf& point, std::optional<Duration> timeout,
                           Store::Callback<absl::StatusOr<PastStore>> done) {
   store.InBackground([point](Store& same, Duration left) { return Open(same, point, left); },

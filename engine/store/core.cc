@@ -46,10 +46,13 @@ StoreCore::~StoreCore() {
   timers_.Stop(kCallsGrace);
   timers_.Join();
   background_.Finish();
+  if (repairer_ != nullptr) {
+    repairer_.reset();
+    erasures_.Finish();
+  }
   callbacks_.Finish();
   readers_.Finish();
   lease_calls_.Finish();
-  repairer_.reset();
   if (runtime_ != nullptr) {
     runtime_->EndCompaction();
   }
@@ -85,6 +88,10 @@ absl::Status StoreCore::Start(RuntimeSetup setup) {
   pages_ = std::make_unique<PageCache>(
       PageCacheOptions{.read = std::bind_front(ReadPageRows, std::ref(runtime_->journal())),
                        .post = std::bind_front(&Workers::Post, &readers_)});
+  restore_watch_ = std::make_unique<RestoreWatch>(*this);
+  // A process that remembers an erasure never shows that person's key.
+  erasures_.Look();
+  restore_watch_->Look();
   repairer_ = std::make_unique<Repairer>(*this);
   return absl::OkStatus();
 }

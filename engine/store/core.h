@@ -14,6 +14,7 @@
 #include "engine/store/jobs/job_list.h"
 #include "engine/store/lost_writes.h"
 #include "engine/store/repairer.h"
+#include "engine/store/restore_watch.h"
 #include "engine/store/timers.h"
 #include "engine/store/turns.h"
 #include "engine/tables/declarations.h"
@@ -51,7 +52,8 @@ class StoreCore {
   // Subscribers look here before they ask for a page.
   RecentRows& recent_rows() { return recent_rows_; }
   Erasures& erasures() { return erasures_; }
-  const LostHistories& lost_histories() const { return lost_histories_; }
+  LostHistories& lost_histories() { return lost_histories_; }
+  RestoreWatch& restore_watch() { return *restore_watch_; }
   JobList& jobs() { return jobs_; }
   Deadline NewDeadline(std::optional<Duration> timeout = {}) const {
     return Deadline::After(timeout.value_or(options_.timeout));
@@ -82,13 +84,14 @@ class StoreCore {
   Workers readers_;
   LeaseCalls lease_calls_;
   Workers background_;
-  Erasures erasures_;
+  Erasures erasures_{*this};
   LostHistories lost_histories_;
   Turns replays_;
   RecentRows recent_rows_;
   std::unique_ptr<Runtime> runtime_;
   Tx tx_at_start_ = Tx::kBeforeFirst;
   std::unique_ptr<PageCache> pages_;
+  std::unique_ptr<RestoreWatch> restore_watch_;
   std::unique_ptr<Repairer> repairer_;
 };
 

@@ -1,38 +1,70 @@
-// Erasures remembers which keys of persons this process has erased, because a restore can bring
-// them back.
+// Erasures finishes each removal from a table of PersonKeys: it purges the key, notes the removal
+// in the snapshots' directory, and repeats it after a restore.
 
 #pragma once
 
 #include <map>
-#include <set>
 
-#include "engine/base/mutex.h"
-#include "engine/person_keys.h"
+#include "engine/base/workers.h"
+#include "engine/store.h"
+#include "engine/store/known_keys.h"
 
 namespace engine::inline libhalo {
 
 class StoreCore;
 
-// A person's key begins with this many bytes that name it, and that are no secret.
-inline constexpr std::size_t kPersonKeyIdBytes = 8;
-
-// Thread-safe. Its calls block, and fail as Store::Erase does.
+// Thread-safe, except that only one thread at a time may call Look. It purges on a thread of its
+// own.
 class Erasures {
  public:
-  absl::Status Erase(StoreCore& core, const PersonKeys& keys, const std::string& person,
-                     Duration timeout);
-  // Erases those keys again that the store has, and purges their tables.
-  absl::Status Repeat(StoreCore& core);
+  // `core` must have its declarations, and must outlive the object.
+  explicit Erasures(StoreCore& core);
+
+  KnownKeys& known_keys() { return known_keys_; }
+
+  // Works as Store::EraseAsync, but `done` may run on any thread of the store and must not block.
+  void Erase(const PersonKeys& keys, std::vector<std::string> persons, Duration timeout,
+             Store::Callback<absl::Status> done);
+
+  // Deals with the removals and the restores since the last call. Call it about once a second.
+  // Blocks. Whatever fails is tried again by the next call.
+  void Look();
+  // Ends the purges, and saves the last removals. REQUIRES: the store has stopped, and so has Look.
+  void Finish();
 
  private:
-  using ErasedKey = std::pair<std::string, std::string>;  // A person, and the id of their key.
-  struct OfTable {
-    PersonKeys keys;
-    std::set<ErasedKey> erased = {};
+  struct Request;
+  struct Waiter {
+    Duration timeout;
+    Store::Callback<absl::Status> done;
+  };
+  // These count a table's rows that are no key any more. They change with each removal.
+  struct Progress {
+    std::uint64_t saved = 0;
+    std::uint64_t purged = 0;
+    std::optional<Deadline> purge_at = {};
+    bool is_purging = false;
   };
 
+  void RemoveSome(const std::shared_ptr<Request>& request);
+  void AwaitPurge(const Stream& table, Waiter waiter);
+  void PurgeForWaiters(const Stream& table);
+  absl::Status PurgeIfNobodyHas(const Stream& table);
+  void PlanPurges(const View& view);
+  absl::Status RepeatLostErasures();
+  absl::Status Repeat(const View& view, const Stream& table);
+  void SaveIfRemoved();
+
+  StoreCore& core_;
+  KnownKeys known_keys_;
+  // The erasures hold in this incarnation, after this many changes of history.
+  std::optional<std::pair<std::optional<Origin>, std::uint64_t>> repeated_in_;
+  Mutex saving_;
+  bool is_saving_failing_ ABSL_GUARDED_BY(saving_) = false;
   Mutex mutex_;
-  std::map<StreamId, OfTable> tables_ ABSL_GUARDED_BY(mutex_);
+  std::map<StreamId, std::vector<Waiter>> waiters_ ABSL_GUARDED_BY(mutex_);
+  std::map<StreamId, Progress> progress_ ABSL_GUARDED_BY(mutex_);
+  Workers purger_{"store-purge", 1};
 };
 
 }  // namespace engine::inline libhalo

@@ -175,6 +175,9 @@ void AddDiskMetrics(const FolderStatus& folder, const MetricLabels& labels, Samp
 void AddOwnMetrics(StoreCore& core, const StoreHealth& health, Samples& metrics) {
   metrics.Gauge("halo_ready", "Whether this process can read and write.",
                 health.ready.ok() ? 1 : 0);
+  metrics.Gauge("halo_awaits_confirmation",
+                "Whether jobs or timers wait after a restore or a loss.",
+                health.history.state == HistoryState::kWhole ? 0 : 1);
   metrics.Gauge("halo_view_age_seconds", "The time since the last catch-up.",
                 std::chrono::duration<double>(health.view_age).count());
   metrics.Gauge("halo_calls_in_flight", "Async calls whose callbacks have not begun.",
@@ -226,7 +229,8 @@ StoreHealth Store::Health() const {
   StoreHealth health{.ready = Readiness(*core_, *view),
                      .view_age = core_->runtime().main().coalescer().Age(),
                      .jobs = HealthOfJobs(*core_, *view),
-                     .lost_writes = core_->lost_histories().Compare(*view, core_->streams())};
+                     .lost_writes = core_->lost_histories().Compare(*view, core_->streams()),
+                     .history = core_->restore_watch().Health()};
   for (const Stream& stream : core_->streams()) {
     const TableImage& image = TableImage::In(*view, stream);
     AddStoppedKeys(image, health.stopped_keys);

@@ -99,6 +99,10 @@ absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& o
   RETURN_IF_ERROR(RecordUniqueIndexes(*core, /*includes_dropped=*/true));
   if (Snapshots* snapshots = runtime.snapshots()) {
     RETURN_IF_ERROR(snapshots->RemoveUnused());
+    // Snapshots of 0.7.0 have the keys of persons, and no erasure would reach them.
+    if (const std::vector<StreamId> keys = PersonKeysIn(core->declared()); !keys.empty()) {
+      RETURN_IF_ERROR(snapshots->RemoveWithStateOf(keys));
+    }
     LockedFolder::RemoveUnlocked(options.snapshot_dir);
   }
   runtime.heartbeat().WaitForFirst(Deadline::After(kFirstHeartbeatTimeout));

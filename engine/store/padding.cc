@@ -123,10 +123,30 @@ absl::Status Purge(StoreCore& core, const Stream& table, Duration timeout) {
   if (runtime.history_changes() != history) {
     return absl::UnavailableError("the store's history has changed");
   }
-  if (Snapshots* snapshots = runtime.snapshots()) {
+  Snapshots* snapshots = runtime.snapshots();
+  if (snapshots != nullptr && !table.definition().holds_person_keys) {
     RETURN_IF_ERROR(snapshots->RemoveBefore(padding.tx));
   }
   return ClearFreeSpace(core, timeout);
+}
+
+absl::StatusOr<bool> HasRemovalToPurge(StoreCore& core, const Stream& table, Duration timeout) {
+  Journal& journal = core.runtime().journal();
+  ASSIGN_OR_RETURN(const StreamTail tail, TailOf(journal, table, timeout));
+  for (Position from = std::max(tail.floor.position, Position{1}); from <= tail.position;) {
+    if (core.timers().is_stopped()) {
+      return StoppedError();
+    }
+    ASSIGN_OR_RETURN(
+        const std::vector<Record> rows,
+        ReadRowsFrom(journal, table.id(), from, static_cast<int>(kRowsBetweenStopChecks),
+                     Deadline::After(timeout)));
+    if (std::ranges::any_of(rows, IsRemoval)) {
+      return true;
+    }
+    from = Next(rows.back().position);
+  }
+  return false;
 }
 
 std::optional<Record> RecordBeforePadding(const Record& row) {

@@ -15,6 +15,10 @@ std::optional<Record> RecordBeforePadding(const Record& row);
 // Works as Store::Purge. REQUIRES: the store has this StateTable.
 absl::Status Purge(StoreCore& core, const Stream& table, Duration timeout);
 
+// Whether a removed key of the table is still stored. It reads the rows from the floor on, and
+// blocks. Each step has the timeout.
+absl::StatusOr<bool> HasRemovalToPurge(StoreCore& core, const Stream& table, Duration timeout);
+
 // Pads the tables where compaction has left something that is past its retention, or would leave
 // it, and raises their floors. `now` is the trusted time. Blocks, and fails as the journal does.
 absl::Status FinishCompaction(StoreCore& core, Timestamp now, const Retentions& retentions);

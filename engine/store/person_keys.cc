@@ -4,7 +4,7 @@
 
 #include "engine/base/gcm.h"
 #include "engine/base/random.h"
-#include "engine/store/erasures.h"
+#include "engine/store/known_keys.h"
 #include "engine/tables/sealing_keys.h"
 
 namespace engine::inline libhalo {
@@ -31,7 +31,7 @@ absl::StatusOr<std::string> CheckedPersonKey(std::string_view key) {
 
 }  // namespace
 
-// A codec lets the table be saved in snapshots, which a purge removes.
+// The codec lets processes compare the table. No snapshot has it.
 PersonKeys::PersonKeys(std::uint32_t number, std::string name)
     : StateTable({StreamId{number}, std::move(name)}, std::nullopt, CheckedPersonKey,
                  {.save = [](const std::string& key) { return key; },

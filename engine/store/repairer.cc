@@ -26,12 +26,12 @@ Repairer::Repairer(StoreCore& core)
       runtime_(core.runtime()),
       streams_(core.streams()),
       history_at_start_(runtime_.history_changes()),
-      history_of_erasures_(history_at_start_),
       ticker_("store-repair", kRepairInterval, [this] {
         RebuildAfterLocalFaults();
+        core_.erasures().Look();
+        core_.restore_watch().Look();
         RemovePurgedSnapshots();
         RestoreUniqueIndexes();
-        RepeatErasures();
       }) {}
 
 // Open records them at first, once it has raised the barrier.
@@ -39,14 +39,6 @@ void Repairer::RestoreUniqueIndexes() {
   if (runtime_.history_changes() != history_at_start_ &&
       CheckHealthy(*runtime_.main().Last()).ok()) {
     RecordUniqueIndexes(core_, /*includes_dropped=*/false).IgnoreError();
-  }
-}
-
-void Repairer::RepeatErasures() {
-  const std::uint64_t history = runtime_.history_changes();
-  if (GUARD_AGAINST("library.erases-again", history != history_of_erasures_) &&
-      CheckHealthy(*runtime_.main().Last()).ok() && core_.erasures().Repeat(core_).ok()) {
-    history_of_erasures_ = history;
   }
 }
 
@@ -71,8 +63,10 @@ absl::Status Repairer::ReadFloors() {
   ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(deadline));
   compacted_ = {};
   absl::Status status;
+  const std::vector<StreamId> keys = PersonKeysIn(core_.declared());  // No snapshot has these.
   for (const StreamTail& tail : tails) {
-    if (Raw(tail.stream) < kFirstOwnStream && tail.floor.position != Position::kBeforeFirst) {
+    if (Raw(tail.stream) < kFirstOwnStream && tail.floor.position != Position::kBeforeFirst &&
+        std::ranges::count(keys, tail.stream) == 0) {
       const auto row = ReadRowFrom(journal, tail.stream, tail.floor.position, deadline);
       status.Update(row.status());
       compacted_ = row.ok() ? std::max(compacted_, {row->tx, row->at}) : compacted_;
@@ -95,7 +89,9 @@ void Repairer::RemovePurgedSnapshots() {
   Moment purged = compacted_;
   for (const Stream& stream : streams_) {
     const TableImage& image = TableImage::In(*view, stream);
-    purged = std::max(purged, {image.purged, image.purged_at});
+    if (!stream.definition().holds_person_keys) {
+      purged = std::max(purged, {image.purged, image.purged_at});
+    }
   }
   if (GUARD_AGAINST("library.purge-everywhere", purged != purged_) &&
       runtime_.snapshots()->RemoveBefore(purged.first, purged.second).ok()) {

@@ -1,6 +1,6 @@
 // Repairer has a table rebuilt that has stopped because memory ran out or its local disk failed. It
 // removes the snapshots that still have what a purge or compaction has removed. After a restore, it
-// records the unique indexes again, and repeats the erasures of this process.
+// records the unique indexes again. Its thread also runs the looks of Erasures and RestoreWatch.
 
 #pragma once
 
@@ -25,13 +25,11 @@ class Repairer {
   absl::Status ReadFloors();
   void RemovePurgedSnapshots();
   void RestoreUniqueIndexes();
-  void RepeatErasures();
 
   StoreCore& core_;
   Runtime& runtime_;
   const std::vector<Stream>& streams_;
   const std::uint64_t history_at_start_;
-  std::uint64_t history_of_erasures_;    // They hold in this history.
   Moment purged_;                        // No snapshot is older than this.
   Moment compacted_;                     // The newest floor lies here.
   std::uint64_t history_of_floors_ = 0;  // The runtime's history_changes() when they were read.

@@ -95,7 +95,11 @@ RuntimeSetup StoreCore::MakeSetup() {
     const auto on_view = [this](const ViewPtr& /*view*/) { timers_.CheckConditions(); };
     main.SetObserver([this](const Record& row) { recent_rows_.Add(row); }, on_view);
     audit.SetObserver({}, on_view);
-    main.KeepLostHistory(std::bind_front(&LostHistories::Remember, &lost_histories_), {});
+    const auto remember = [this](const ViewPtr& dropped) {
+      lost_histories_.Remember(*dropped);
+      erasures_.known_keys().Remember(*dropped);
+    };
+    main.KeepLostHistory(remember, {});
     own->Attach(main, audit);
     const ViewPtr view = main.view();
     return absl::IsUnavailable(view->refusal)

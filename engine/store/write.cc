@@ -234,6 +234,15 @@ absl::StatusOr<WriteResult> CommitWrite(StoreCore& core,
   });
 }
 
+void StartCommitWrite(StoreCore& core, std::function<absl::Status(ViewReader& state)> body,
+                      const WriteOptions& options, WriteCallback done) {
+  WriteSteps steps{
+      [body = std::move(body)](ViewReader& state, std::optional<std::string>& /*result*/) {
+        return body(state);
+      }};
+  std::make_shared<WriteCall>(core, std::move(steps), options, std::move(done))->Start();
+}
+
 absl::StatusOr<WriteResult> Store::Commit(const TypelessWrite& write, const WriteOptions& options) {
   RETURN_IF_ERROR(CheckWrite(*core_, write, options));
   return Await<WriteResult>(

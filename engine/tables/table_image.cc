@@ -47,6 +47,12 @@ absl::Status SaveRows(const Stream& table, const TableTree::Snapshots& rows,
   return absl::OkStatus();
 }
 
+// The keys of persons are replayed at each start, so that an erasure need not replace any snapshot.
+bool IsLeftOutOfSnapshots(const TableSpec& table) {
+  return table.disk != nullptr ||
+         GUARD_AGAINST("library.keys-in-no-snapshot", table.stream.definition().holds_person_keys);
+}
+
 bool BelongsToOneBuild(const Stream& table) {
   return table.definition().spec.keyed && !table.definition().reuse_across_builds;
 }
@@ -58,7 +64,7 @@ const TableImage& TableImage::In(const View& view, const Stream& stream) {
 }
 
 absl::Status TableImage::Save(const StatePartSink& sink) const {
-  if (table->disk != nullptr) {
+  if (IsLeftOutOfSnapshots(*table)) {
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(failure);
@@ -74,7 +80,7 @@ absl::Status TableImage::Save(const StatePartSink& sink) const {
 
 // The highest bit sets such a version apart from every fold version.
 std::uint32_t TableImage::SavedVersion(std::uint32_t fold_version) const {
-  if (table->disk != nullptr) {
+  if (IsLeftOutOfSnapshots(*table)) {
     return kSavedElsewhere;
   }
   if (GUARD("library.own-build", !BelongsToOneBuild(table->stream) &&

@@ -41,7 +41,8 @@ absl::StatusOr<RecordDraft> LineageWriter::Draft(const Proposal& proposal, const
     branch.store_id = options_.inherited_id();
   }
   if (branch.store_id.empty() || proposal.handling.detaches) {
-    branch.store_id = NewUuidV7(state.now, SystemRandom());
+    const bool is_given = proposal.handling.detaches && !options_.detached_id.empty();
+    branch.store_id = is_given ? options_.detached_id : NewUuidV7(state.now, SystemRandom());
     branch.is_detached = proposal.handling.detaches;
   }
   branch.finished_level = kLineageLevel;

@@ -14,6 +14,8 @@ struct LineageOptions {
   LineageFormat format;
   // Optional. Returns the id that a store without one gets, or nothing for a new id.
   std::function<std::string()> inherited_id = {};
+  // A proposal that detaches gives the store this id, or a new one if it is empty.
+  std::string detached_id = {};
 };
 
 // Only the committer's thread uses it. Never blocks.

@@ -115,7 +115,8 @@ struct PatchRequest {
   std::optional<std::int32_t> reverts_to = {};  // The generation that the values are taken from.
 };
 
-// A deletion's delay can begin at a trusted time in a known incarnation of the store.
+// A deletion's delay can begin at a trusted time in a known period of the store
+// (api/resources/delay_clock.h). Records store that period as their `incarnation`.
 struct DelayStart {
   engine::Timestamp time;
   std::uint64_t incarnation = 0;  // With 0 the delay begins later.

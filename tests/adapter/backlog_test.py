@@ -37,10 +37,12 @@ class DoctorBacklogTest(unittest.TestCase):
         process.wait(60)
         return self.site.log(process)
 
-    def restart(self, minutes_ahead):
+    def restart(self, minutes_ahead, *commands):
         site = self.site
         site.replicas[0].send_signal(signal.SIGINT)
         site.replicas[0].wait()
+        for words in commands:
+            self.assertEqual(site.start([site.halo, *words.split(), "--data-dir=data"]).wait(), 0)
         site.minutes_ahead = minutes_ahead
         site.replicas[0] = site.serve(site.ports[0])
 
@@ -78,16 +80,18 @@ class DoctorBacklogTest(unittest.TestCase):
         self.site.report(self.site.create("zone"))
         self.assertEqual(self.site.log(runner).count('"leading"'), 1)
 
-    def test_it_names_a_deletion_that_restarts_keep_postponing(self):
+    def test_it_names_a_deletion_that_restores_keep_postponing(self):
         site = self.site
         site.call(site.create("doomed", "Domain"), "DELETE")
         site.confirms_time = True
         for minutes in (90, 150):
             self.assertNotIn("deletions", self.doctor())
-            self.restart(minutes)
+            self.restart(minutes, f"backup copy{minutes}",
+                         f"restore-backup copy{minutes} --keep-dir=old{minutes}",
+                         "recover confirm --reason=test --yes")
         until(lambda: "it is now due at" in self.doctor(), "the delay has started again")
         self.assertRegex(self.doctor(), "warn +deletions +the deletion of Domain doomed .* twice "
-                                        "its delay; it is now due at .*\n +Each restart")
+                                        "its delay; it is now due at .*\n +Each restore")
 
     def test_it_says_that_halo_waits_with_a_deletion_whose_delay_has_ended(self):
         site = self.site

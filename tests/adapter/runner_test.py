@@ -234,6 +234,15 @@ class RunnerTest(unittest.TestCase):
         self.assertEqual(site.message(zone), "")
         self.assertEqual(self.runs("apply")[-1], ("zone", 2))
 
+    def restore_and_serve(self):
+        site = self.site
+        site.replicas[0].send_signal(signal.SIGINT)
+        site.replicas[0].wait()
+        for words in (["restore-backup", "--keep-dir=old", "copy"],
+                      ["recover", "confirm", "--reason=test", "--yes"]):
+            self.assertEqual(site.start([site.halo, *words, "--data-dir=data"]).wait(), 0)
+        site.serve(site.ports[0])
+
     def test_a_resource_with_a_lost_write_is_left_alone_until_a_person_decides(self):
         site = self.site
         applied, dismissed, deleted = map(site.create, ("applied", "dismissed", "deleted"))
@@ -247,11 +256,7 @@ class RunnerTest(unittest.TestCase):
         site.call(deleted, "DELETE")
         until(lambda: site.call(deleted) is None, "the zone is removed")
         before = len(self.runs("apply"))
-        site.replicas[0].send_signal(signal.SIGINT)
-        site.replicas[0].wait()
-        restore = [site.halo, "restore-backup", "--data-dir=data", "--keep-dir=old", "copy"]
-        self.assertEqual(site.start(restore).wait(), 0)
-        site.serve(site.ports[0])
+        self.restore_and_serve()
         until(lambda: site.log(runner).count("until `halo recover`") == 3
               or self.runs("apply")[before:], "the runner has looked at all zones")
         site.report(site.create("other"))
@@ -278,11 +283,7 @@ class RunnerTest(unittest.TestCase):
         site.call(f"{domain}?now=true", "DELETE")
         until(lambda: site.call(domain) is None, "the domain is removed")
         before = self.runs("apply")
-        site.replicas[0].send_signal(signal.SIGINT)
-        site.replicas[0].wait()
-        restore = [site.halo, "restore-backup", "--data-dir=data", "--keep-dir=old", "copy"]
-        self.assertEqual(site.start(restore).wait(), 0)
-        site.serve(site.ports[0])
+        self.restore_and_serve()
         until(lambda: "until `halo recover`" in site.log(runner) or self.runs("apply") != before,
               "the runner has looked at the domain")
         [conflict] = site.call("/api/v1/recovery/apply", "POST", {"all": True})["conflicts"]

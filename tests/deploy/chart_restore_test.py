@@ -119,25 +119,29 @@ class ChartRestoreTest(unittest.TestCase):
         self.shell('createdb --owner "$role" halo; pg_restore --dbname halo "$backup"')
         return rest
 
-    def check_recovers(self, start, end):
+    def check_recovers(self, start, confirm, end):
         self.shell(start)
-        self.assert_killed(self.ready_pod())
+        pod = self.start_pod()
+        wait_for("the hold", lambda: "halo recover confirm" in pod.log())
+        self.shell(confirm, pod)
+        pod.wait_until_ready()
+        self.assert_killed(pod)
         self.shell(end)
         pod = self.ready_pod()
         self.assertNotIn("recover", json.dumps(pod.spec))
         self.assert_killed(pod)
 
     def test_new_pods_recover_from_a_secret(self):
-        from_secret, _, end = self.restore_without_pods()
+        from_secret, _, *rest = self.restore_without_pods()
         self.namespace.special["Secret/halo-state"] = {"state": "start_pod writes the bytes"}
-        self.check_recovers(from_secret, end)
+        self.check_recovers(from_secret, *rest)
 
     def test_a_state_that_no_secret_holds_comes_from_a_claim(self):
         (self.folder / "large.yaml").write_text(yaml.dump_all(
             {"kind": "Channel", "name": f"large-{n}", "spec": {"text": "x" * 100_000}}
             for n in range(15)))
         self.shell("halo apply -f large.yaml", self.pods[0])
-        from_secret, from_claim, end = self.restore_without_pods()
+        from_secret, from_claim, *rest = self.restore_without_pods()
         with self.assertRaisesRegex(AssertionError, "1048576"):
             self.shell(from_secret)
         file = self.around.claims / "saved/state"
@@ -145,7 +149,7 @@ class ChartRestoreTest(unittest.TestCase):
         shutil.copy(self.folder / "halo.state", file)
         os.chown(file, 0, self.pods[0].spec["securityContext"]["fsGroup"])
         file.chmod(0o640)
-        self.check_recovers(from_claim, end)
+        self.check_recovers(from_claim, *rest)
 
     def test_without_a_saved_state_new_pods_wait_for_the_confirmation(self):
         self.restore_without_pods()

@@ -15,7 +15,7 @@ recover save ../saved {STORE}
 recover confirm --reason r --yes
 recover confirm {STORE} --reason r --yes
 recover waive {STORE} --reason r --yes
-store copy {PROGRAM_STORE} --to-data-dir ../copy
+store copy --move {PROGRAM_STORE} --to-data-dir ../copy
 store reclaim --data-dir ../library/moved/source
 journal cat {PROGRAM_STORE} --stream accounts
 journal mirror {PROGRAM_STORE} --stream accounts --to-database-url-file ../../mirror-url --once
@@ -192,7 +192,15 @@ VARYING = {
 }
 
 # These differ from the preceding release only, and take the place of an entry above.
-CORRECTED: dict[str, tuple[str, str]] = {}
+CORRECTED: dict[str, tuple[str, str]] = {
+    "store reclaim --data-dir ../library/moved/source": (
+        "a database has no `dataDir`, so the result has a further member", r',?"reclaimed":true,?'),
+    "restore-backup ../kept/backup.db --data-dir ../restored --create": (
+        "every restored backup needs a confirmation", r"(?m)^.*the next start.*$"),
+    f"doctor --policy-dir . {STORE}": (
+        "the doctor says who vouches for the store",
+        FREE_SPACE[1] + r'|(?m:^ok +history .*\n)|\{[^{}]*"area":"history"[^{}]*\},'),
+}
 
 WRITES_FILES = ("exp (start|pause|conclude)|backup|controller|journal (export|trim)"
                 "|init|login|context|restore-backup|devices enroll"

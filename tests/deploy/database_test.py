@@ -106,23 +106,26 @@ class RestoreTest(DatabaseCase):
         self.machine.run(blocks("Confirm a restore")[0])
         self.assertNotIn("harmful", self.machine.run("halo kills"))
 
-    def test_a_clone_gets_its_own_id_and_production_cannot_be_detached(self):
+    def test_a_clone_gets_stagings_id_and_production_cannot_be_detached(self):
         staging, _ = self.install("of-staging")
-        stop, restore, _ = blocks("Restore Postgres")
-        detach, start = blocks("Clone the store for staging")
-        staging.run(stop + restore + detach + start, backup=self.backup)
-        self.assertEqual(staging.clusters(), {"first"})
-        self.assertNotEqual(staging.run("halo store id"), self.store_id)
-        self.assertFalse(staging.call("/api/v1/recovery")["open"])
+        own = staging.run("halo store id").strip()
+        [refresh] = blocks("Clone the store for staging")
+        for _ in range(2):
+            staging.run("halo kill trial --kind experiment --reason errors")
+            staging.run(refresh, backup=self.backup, id=own)
+            until(lambda: "trial" not in staging.run("halo kills || echo trial"), "it serves")
+            self.assertEqual(staging.clusters(), {"first"})
+            self.assertEqual(staging.run("halo store id").strip(), own)
+            self.assertFalse(staging.call("/api/v1/recovery")["open"])
         with self.assertRaisesRegex(AssertionError, "is running on this database"):
-            self.machine.run(detach)
+            self.machine.run(refresh.splitlines()[-1], id=own)
         self.assertEqual(self.machine.run("halo store id"), self.store_id)
 
     def test_an_accepted_store_gets_nothing_of_the_former_one(self):
         self.machine.run("systemctl stop halo")
         self.restore()
-        detach, _ = blocks("Clone the store for staging")
-        accepted = self.machine.run(detach + "systemctl start halo").split()[-1]
+        accepted = self.machine.run('halo store detach --database-url-file "$etc/database-url" -y\n'
+                                    "systemctl start halo").split()[-1]
         self.assertIn("harmful", self.accept(accepted))
         self.assertNotIn("harmful", self.machine.run("halo kills"))
 

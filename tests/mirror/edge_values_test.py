@@ -5,7 +5,7 @@ import hashlib
 import json
 
 from mirror_test import API, SCHEMA, TABLES, MirrorCase
-from mirrored import SERVER, Database, Server, programs, run, scratch, until
+from mirrored import HALO, SERVER, Database, Server, programs, run, scratch, until
 
 NUL, REPLACED = "a\0b \\u0000", "a\ufffdb \\u0000"
 TIME, FUTURE = "2026-10-20T07:00:00Z", "2100-01-01T00:00:00Z"
@@ -61,6 +61,7 @@ class EdgeValuesTest(MirrorCase):
         for name, lines in HALOS_WITH_NUL.items():
             self.assertEqual((folder / "halos" / name).read_text().count(json.dumps(NUL)),
                              json.dumps(lines).count(json.dumps(NUL)), name)
+        run(HALO, "recover", "confirm", store, "--reason=a test", "--yes")
         server = self.serve(store)
         self.settle(server)
         self.assertEqual(server.call("GET", "/api/v1/freeze")["incident"]["reason"], NUL)

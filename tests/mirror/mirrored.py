@@ -150,7 +150,8 @@ class Server:
         self.process.wait()
 
     def copy(self, cleanup: contextlib.ExitStack) -> str:
-        """Backs the data directory up, and returns the flag that names the copy."""
+        """Makes a confirmed backup of the store, and returns the flag that names the copy."""
         folder = scratch(cleanup)
         run(HALO, "backup", self.store, folder / "halo.db")
+        run(HALO, "recover", "confirm", f"--data-dir={folder}", "--reason=a test", "--yes")
         return f"--data-dir={folder}"

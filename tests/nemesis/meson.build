@@ -21,6 +21,14 @@ nemesis_primary_test = executable('nemesis_primary_test', files('former_primary_
 test('nemesis_primary', nemesis_primary_test, protocol: 'gtest', suite: ['nemesis', 'library'],
   is_parallel: false, timeout: 300, priority: 2)
 
+nemesis_vouching_test = executable('nemesis_vouching_test',
+  files('store_users.cc', 'vouching_test.cc'),
+  override_options: unoptimised,
+  dependencies: [server_support_dep, engine_support_dep, store_dep])
+test('nemesis_vouching', nemesis_vouching_test, protocol: 'gtest', suite: 'nemesis',
+  is_parallel: false, timeout: 900, priority: 2, env: {'HALO_TEST_SHARDS': '3'},
+  depends: [halo_server, halo])
+
 subdir('next')
 subdir('sweep')
 

@@ -6,7 +6,7 @@ import textwrap
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TASKS = ("backup", "deploy", "failover", "upgrading", "recovery", "replace-postgres", "restore",
-         "secrets", "staging")
+         "secrets", "staging", "vouching")
 PAGES = {name: (ROOT / "docs" / name).read_text()
          for name in ("operations.md", *(f"operate/{task}.md" for task in TASKS))}
 TEXT = PAGES["operations.md"]

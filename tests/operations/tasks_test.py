@@ -50,12 +50,18 @@ class TasksTest(unittest.TestCase):
             machine.run(restore, backup=backup)
         replacement = Folder(self.cleanup)
         replacement.configure()
+        [ask], [confirm] = blocks("Ask for the state"), blocks("Confirm the store")
+        self.assertIn("the store is whole, and the database vouches", machine.run(ask))
+        ask = "unset HALO_SERVER\n" + ask  # The doctor would miss the stopped server.
         for target in (machine, replacement):
             target.run(stop)
             target.run(restore, backup=backup)
             if target is replacement:
+                self.assertIn("nobody vouches", target.run(ask))
                 _, on_the_store = blocks("Confirm a restore")
                 self.assertIn("confirmed", target.run(on_the_store))
+                self.assertNotIn("confirmed the restore", target.run(confirm))
+                self.assertIn("a person vouches for it", target.run(ask))
             target.run(start)
             self.assertEqual(target.clusters(), {"before"})
             target.add_cluster("again")

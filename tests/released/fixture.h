@@ -114,12 +114,15 @@ class ReleasedStoreTest : public testing::TestWithParam<std::tuple<std::string, 
         {"restored", ""},
         {"imported", ""}};
     // A psql from before August 2025 does not know \restrict. Unless its restore is confirmed, the
-    // database stands in for the one that was dumped, so it must not have that one's note.
+    // database stands in for the one that was dumped, so it has neither that one's note nor the
+    // identifier of its cluster.
     const std::string prelude = R"(
       is_held=$3
       load() {
         zgrep -vE '^\\(un)?restrict ' "$1" | psql -Xq -v ON_ERROR_STOP=1 "$2"
-        $is_held || psql -Xq -c "delete from halo_epoch where server_start = '-infinity'" "$2"
+        $is_held || psql -Xq "$2" -c "delete from halo_epoch where server_start = '-infinity'" \
+          -c "update halo_epoch set system_identifier = c.system_identifier
+              from pg_control_system() c"
       }
       [ ! -e "$0/kept.tar.gz" ] || tar --no-same-owner -xzf "$0/kept.tar.gz"
     )";

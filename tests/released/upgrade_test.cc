@@ -110,6 +110,7 @@ TEST_P(OldBackupTest, StartingReplicaNamesTheCureAndThenRepeatsItsKills) {
       HasSubstr(kCure));
 
   Migrate();
+  is_held_ = true;  // The dump is from another server, and a snapshot is no witness.
   ASSERT_NO_FATAL_FAILURE(Start());
   EXPECT_THAT(Kills(), HasSubstr("since"));
 }
@@ -123,6 +124,7 @@ TEST_P(UpgradeOnFilesTest, RecoversFromBackupOfOlderRelease) {
   const std::string id = Diagnose();
   ASSERT_OK(server_->Stop());
   Halo({"restore-backup", "kept/backup.db"});
+  Halo({"recover", "confirm", "--reason", "a test", "--yes"});
 
   ASSERT_NO_FATAL_FAILURE(Start());
   EXPECT_EQ(Diagnose(), id);

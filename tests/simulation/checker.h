@@ -44,6 +44,8 @@ class Checker {
   bool has_clock_jumped = false;
   std::vector<IncarnationStart> incarnation_starts = {IncarnationStart()};
   Outage last_outage;
+  // The store was restored while no process ran, and the operator has not confirmed it yet.
+  bool lacks_witness = false;
 
  private:
   struct Loss;

@@ -117,6 +117,14 @@ void Client::DismissAll(Replica& replica) {
   Send(replica, "POST", "/api/v1/recovery/dismiss", R"({"all":true,"reason":"reviewed"})");
 }
 
+bool Client::IsHeld(Replica& replica) {
+  return Send(replica, "GET", "/api/v1/recovery").body.find(R"("held":true)") != std::string::npos;
+}
+
+void Client::Confirm(Replica& replica) {
+  Send(replica, "POST", "/api/v1/recovery/confirm", R"({"reason":"reviewed"})");
+}
+
 bool Client::ReadKillList(Replica& replica) {
   const Node* seen = replica.seen();
   const api::Response list = Send(replica, "GET", "/api/v1/killswitch");

@@ -17,6 +17,9 @@ class Client {
   bool Request(const std::string& word, Replica& replica);
   void ApplyAll(Replica& replica);
   void DismissAll(Replica& replica);
+  // Returns whether the replica says that it holds the store.
+  bool IsHeld(Replica& replica);
+  void Confirm(Replica& replica);
   // Returns the answer's status.
   int AddDisk(int size, Replica& replica);
   // Some automation does this, whatever has happened to the store.

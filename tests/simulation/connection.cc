@@ -335,6 +335,12 @@ class RemoteEngine final : public Connection,
         deadline, [](const Incarnation& server) -> StatusOr<engine::Life> { return server.life; });
   }
 
+  StatusOr<engine::Whereabouts> ReadWhereabouts(Deadline deadline) override {
+    return channel_.Call(deadline, [](const Incarnation& server) -> StatusOr<engine::Whereabouts> {
+      return server.whereabouts;
+    });
+  }
+
   StatusOr<engine::Pulse> Beat(const engine::Replica& self, Deadline deadline) override {
     return channel_.Call(deadline, [&](Incarnation& server) -> StatusOr<engine::Pulse> {
       ASSIGN_OR_RETURN(engine::Pulse pulse, server.presence.Beat(self, deadline));

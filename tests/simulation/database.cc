@@ -55,8 +55,10 @@ const Node* CommonAncestor(const Node* one, const Node* other) {
   return one;
 }
 
-Incarnation::Incarnation(Database& database, const Node& start, std::uint64_t epoch)
+Incarnation::Incarnation(Database& database, const Node& start, std::uint64_t epoch,
+                         engine::Whereabouts place)
     : life{{std::to_string(epoch)}, epoch},
+      whereabouts(std::move(place)),
       presence(database.clock),
       database_(database),
       head_(&start),
@@ -207,10 +209,22 @@ Database::Database(engine::Catalogue streams, const engine::Clock& store_clock)
   StartFrom(AddEmpty());
 }
 
-void Database::StartFrom(const Node& node) {
+void Database::StartFrom(const Node& node, const std::string& location) {
   const engine::MutexLock held(mutex_);
-  // The epoch 1 is that of a store which only one process can open.
-  current_ = &incarnations_.emplace_back(*this, node, incarnations_.size() + 2);
+  const std::size_t epoch = incarnations_.size() + 1;
+  current_ = &incarnations_.emplace_back(
+      *this, node, epoch,
+      engine::Whereabouts{location.empty() ? "dump-" + std::to_string(epoch) : location,
+                          static_cast<std::int32_t>(epoch)});
+}
+
+void Database::Restart() {
+  const engine::MutexLock held(mutex_);
+  const Incarnation& before = current();
+  Incarnation& after =
+      incarnations_.emplace_back(*this, head(), incarnations_.size() + 1, before.whereabouts);
+  after.table_ = std::make_shared<RowTable>(*before.table_);
+  current_ = &after;
 }
 
 const Node& Database::AddEmpty() {

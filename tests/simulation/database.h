@@ -46,7 +46,8 @@ class Database;
 // One run of the database's server. Thread-safe.
 class Incarnation final : public engine::memory::Rows {
  public:
-  Incarnation(Database& database, const Node& start, std::uint64_t epoch);
+  Incarnation(Database& database, const Node& start, std::uint64_t epoch,
+              engine::Whereabouts place);
 
   const Node& head() const { return *head_; }
   // The caller of these two holds `lock`. Append fails once a later incarnation has begun.
@@ -66,11 +67,14 @@ class Incarnation final : public engine::memory::Rows {
   engine::Timestamp Now() const override;
 
   const engine::Life life;
+  const engine::Whereabouts whereabouts;
   engine::memory::Turn lock;
   engine::memory::RowLeases leases{*this};
   engine::LocalPresence presence;
 
  private:
+  friend class Database;
+
   Node& AddChild();
   RowTable& TableToChange();
 
@@ -85,8 +89,10 @@ class Database {
  public:
   Database(engine::Catalogue streams, const engine::Clock& store_clock);
 
-  // Ends the running incarnation and begins another.
-  void StartFrom(const Node& node);
+  // Ends the running incarnation and begins another. Without a location it gets a new one, as a
+  // restored dump does. Only a restart keeps the timeline.
+  void StartFrom(const Node& node, const std::string& location = "");
+  void Restart();
   // Returns the root of a new tree.
   const Node& AddEmpty();
   Incarnation& current() const { return *current_; }

@@ -34,7 +34,16 @@ bool Replica::CarryMessage() {
       (is_slow && OneIn(2)) || (is_flaky && OneIn(16)) ? 300'000 : 1000;
   Sleep(std::chrono::microseconds(1 + Below(most_micros)));
   Observe();
-  return !is_cut_off && !(is_flaky && OneIn(60));
+  const bool arrives = !is_cut_off && !(is_flaky && OneIn(60));
+  if (arrives && run_ != nullptr) {
+    run_->reached_at = Elapsed();
+  }
+  return arrives;
+}
+
+bool Replica::IsInTouch() const {
+  return run_ != nullptr &&
+         Elapsed() - run_->reached_at <= engine::kPresenceTime + std::chrono::seconds(10);
 }
 
 void Replica::Start() {
@@ -103,6 +112,11 @@ void Replica::ReadLog(std::string_view line) {
   if (line.find("the verification of a stream failed") != std::string_view::npos) {
     story_.Fail("a sound stream is reported as damaged: " + std::string(line));
   }
+  // What a held replica has read at its start is neither served nor saved.
+  if (line.find("nobody vouches") != std::string_view::npos && run_ != nullptr &&
+      !run_->has_started) {
+    seen_ = saved_;
+  }
   story_.totals.checkpoints += line.find("loaded a checkpoint") != std::string_view::npos ? 1 : 0;
   if (line.find(R"("saved a snapshot","lane":"main")") != std::string_view::npos) {
     Observe();
@@ -157,6 +171,9 @@ const Node* Replica::Observe() {
       }
       seen_ = run_->served;
     }
+  }
+  if (run_->has_started && run_->served != nullptr && checker_.lacks_witness) {
+    story_.Fail("a restored store for which nobody vouches is served by " + name);
   }
   return run_->has_started ? run_->served : nullptr;
 }

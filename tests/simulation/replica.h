@@ -26,6 +26,8 @@ class Replica {
   void ConfirmTime();
 
   bool is_running() const { return run_ != nullptr; }
+  // Whether it runs, and has reached the database within about a minute.
+  bool IsInTouch() const;
   // Checks what the replica serves, and returns it. Returns null if it serves nothing.
   const Node* Observe();
   const Node* seen() const { return seen_; }
@@ -46,6 +48,7 @@ class Replica {
     std::unique_ptr<Connection> connection;
     std::unique_ptr<Server> server;
     bool has_started = false;
+    Duration reached_at = Elapsed();
     engine::ViewPtr observed;
     const Node* served = nullptr;
   };

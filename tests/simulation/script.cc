@@ -35,13 +35,23 @@ void World::RunScript(const std::string& script) {
       }
       replica.is_slow = false;
     } else if (word == "failover") {
-      Switch("a failover", *standby);
+      Switch("a failover", *standby, database_.current().whereabouts.location);
     } else if (word == "all" || word == "only-a" || word == "only-b") {
       for (Replica& each : replicas_) {
         each.is_cut_off = word != "all" && !word.ends_with(each.name);
       }
       if (word != "all") {
         continue;  // No replica catches up before the next step.
+      }
+    } else if (word == "stop") {
+      StopAll();
+    } else if (word == "start" || word == "start-held") {
+      std::ranges::for_each(replicas_, &Replica::Start);
+      if (word == "start-held") {
+        if (Settle(std::chrono::seconds(3))) {
+          story_->Fail("the store is not held");
+        }
+        ConfirmIfHeld();
       }
     } else if (word == "apply") {
       client_->ApplyAll(replica);
@@ -72,6 +82,8 @@ bool World::PlayEvent(const std::string& word) {
     Sleep(std::chrono::seconds(2) + kWaitAfterOutage);
   } else if (word == "wait") {
     Sleep(std::chrono::seconds(2) + kWaitAfterOutage);
+  } else if (word == "restart") {
+    RestartDatabase();
   } else if (word == "outage") {
     CutAllOffFor(std::chrono::seconds(5));
   } else if (word == "roll") {

@@ -71,6 +71,10 @@ TEST(SimulationTest, FindsAReplicaThatServesAnotherStore) {
   ExpectFound("identity.other-store", "another store is served");
 }
 
+TEST(SimulationTest, FindsARestoredStoreThatIsServedWithoutAWitness) {
+  ExpectFound("vouching.has-served", "a restored store for which nobody vouches");
+}
+
 TEST(SimulationTest, FindsAGenerationThatIsUsedTwice) {
   ExpectFound("recovery.lost-generation", "a lost generation is used again");
 }
@@ -144,6 +148,17 @@ TEST(ScriptedDisasterTest, StartsTheDelayAgainAfterAFailover) {
   ExpectClean({"--script", "volume delete week cluster failover apply week kept week gone"});
 }
 
+TEST(ScriptedDisasterTest, KeepsTheDelayThroughARestartAndAWitnessedSwitchover) {
+  ExpectClean({"--script", "volume delete week stop restart start restart wait kept week gone"});
+  ExpectClean({"--script", "volume delete week backup restore-1 wait kept week gone"});
+}
+
+TEST(ScriptedDisasterTest, StartsTheDelayAgainAfterAHoldAndOnATimelineWithoutAWitness) {
+  const std::string rest = " week kept week gone";
+  ExpectClean({"--script", "volume delete week cluster backup stop restore-1 start-held" + rest});
+  ExpectClean({"--script", "volume delete week cluster user stop failover start dismiss" + rest});
+}
+
 TEST(ScriptedDisasterTest, KeepsTheDelayThroughARollingRestart) {
   ExpectClean({"--script", "volume delete week roll wait kept week gone"});
 }
@@ -161,14 +176,16 @@ TEST(ScriptedDisasterTest, ObeysAKindThatChangedDuringAnOutage) {
 }
 
 TEST(ScriptedDisasterTest, WaitsAWholeDelayAfterALostUndoThatNoReplicaSaw) {
-  const std::string loss = "volume delete backup only-a undo week week only-b restore-1 week kept ";
+  const std::string loss =
+      "volume wait delete backup only-a undo week week only-b restore-1 week kept ";
   ExpectClean({"--script", loss + "all apply week week kept"});
   ExpectClean({"--script", loss + "week gone"});
 }
 
 TEST(ScriptedDisasterTest, BringsBackAVolumeThatWentBeforeItsLostUndoWasListed) {
-  ExpectClean({"--script",
-               "volume delete backup only-a undo only-b restore-1 week week gone all apply kept"});
+  ExpectClean(
+      {"--script",
+       "volume wait delete backup only-a undo only-b restore-1 week week gone all apply kept"});
 }
 
 TEST(ScriptedDisasterTest, RepeatsAFinishedDeletionAtOnceButOnlyByItsId) {
@@ -178,9 +195,9 @@ TEST(ScriptedDisasterTest, RepeatsAFinishedDeletionAtOnceButOnlyByItsId) {
 }
 
 TEST(ScriptedDisasterTest, WaitsAWholeDelayAfterALossThatIsClosedAtOnce) {
-  ExpectClean(
-      {"--seeds", "4", "--script",
-       "volume delete backup only-a cluster only-b restore-1 week all apply week kept week gone"});
+  ExpectClean({"--seeds", "4", "--script",
+               "volume wait delete backup only-a cluster only-b restore-1 week all apply week kept "
+               "week gone"});
 }
 
 TEST(ScriptedDisasterTest, RepeatsNoLostDeletionThatWasUndone) {
@@ -217,7 +234,7 @@ TEST(ScriptedDisasterTest, WaitsForTheOldPrimaryThatReturnsDuringARecovery) {
 
 TEST(ScriptedDisasterTest, RepeatsADenialIfARestoreFillsAnEmptyDatabaseDuringAComparison) {
   ExpectClean(
-      {"--seed", "1", "--seeds", "100", "--script", "cluster backup only-a freeze refill-1"});
+      {"--seed", "1", "--seeds", "100", "--script", "cluster wait backup only-a freeze refill-1"});
 }
 
 TEST(ScriptedDisasterTest, KeepsAListedChangeBesideAnUncertainDeletion) {

@@ -1,5 +1,6 @@
 #include "tests/simulation/world.h"
 
+#include "engine/backend/verdict.h"
 #include "engine/base/check.h"
 #include "engine/base/log_sink.h"
 #include "engine/base/thread.h"
@@ -78,8 +79,11 @@ void World::RunRandomSteps() {
   // A replica may take up another store with a reply that was still on its way.
   if (!Settle(seconds(3))) {
     Repair(/*repairs_all=*/true);
-    if (!Settle(seconds(30))) {
-      story_->Fail("a replica does not serve, although all faults have ended");
+    for (int tries = 0; !Settle(seconds(3)); ++tries) {
+      if (tries == 10) {
+        story_->Fail("a replica does not serve, although all faults have ended");
+      }
+      ConfirmIfHeld();
     }
   }
   client_->LabelWaitingVolumes(AnyReplica());
@@ -159,11 +163,14 @@ void World::AwaitRecoveryUnderWay() {
 
 // With few kinds in one run, long chains of them are likely.
 void World::ChooseDisasters() {
-  constexpr std::array kDisasters = {&World::FailOver,       &World::FailOver,   &World::JumpClock,
-                                     &World::GoBack,         &World::GoBack,     &World::SwapStore,
-                                     &World::EndProcess,     &World::EndProcess, &World::EndProcess,
-                                     &World::DisturbNetwork, &World::JumpClock,  &World::PassDays,
-                                     &World::PassDays,       &World::CutAllOff};
+  constexpr std::array kDisasters = {&World::FailOver,        &World::FailOver,
+                                     &World::JumpClock,       &World::GoBack,
+                                     &World::GoBack,          &World::SwapStore,
+                                     &World::EndProcess,      &World::EndProcess,
+                                     &World::EndProcess,      &World::DisturbNetwork,
+                                     &World::JumpClock,       &World::PassDays,
+                                     &World::PassDays,        &World::CutAllOff,
+                                     &World::RestartDatabase, &World::RestoreWithoutProcesses};
   disasters_ = {&World::Restore};
   for (std::uint64_t more = 2 + Below(8); more > 0; --more) {
     disasters_.push_back(kDisasters.at(Below(kDisasters.size())));
@@ -205,6 +212,9 @@ void World::Repair(bool repairs_all) {
   if (is_due()) {
     SetClocksRight();
   }
+  if (is_due()) {
+    ConfirmIfHeld();
+  }
   for (Replica& replica : replicas_) {
     if ((replica.is_cut_off || replica.is_flaky) && is_due()) {
       story_->Tell("the network of " + replica.name + " works again");
@@ -224,13 +234,54 @@ void World::Repair(bool repairs_all) {
   }
 }
 
-void World::Switch(const char* what, const Node& node) {
+void World::ConfirmIfHeld() {
+  for (Replica& replica : replicas_) {
+    if (client_->IsHeld(replica)) {
+      story_->Tell("the operator confirms the restore");
+      checker_.lacks_witness = false;
+      return client_->Confirm(replica);
+    }
+  }
+}
+
+void World::Switch(const char* what, const Node& node, const std::string& location) {
   if (IsOnOwnStore()) {
-    abandoned_.push_back(&database_.head());
+    abandoned_.emplace_back(&database_.head(), database_.current().whereabouts.location);
   }
   story_->Tell(absl::StrFormat("%s: from #%d to #%d", what, database_.head().number, node.number));
-  checker_.incarnation_starts.push_back({Elapsed(), checker_.VolumesAt(database_.head()).all()});
-  database_.StartFrom(node);
+  // A replica that is in touch vouches for the delays too.
+  if (std::ranges::any_of(replicas_, &Replica::IsInTouch)) {
+    checker_.incarnation_starts = {IncarnationStart()};
+  } else {
+    checker_.incarnation_starts.push_back({Elapsed(), checker_.VolumesAt(database_.head()).all()});
+  }
+  checker_.lacks_witness = location.empty() &&
+                           node.table->contains({.key = engine::kLocationRow}) &&
+                           std::ranges::none_of(replicas_, &Replica::is_running);
+  database_.StartFrom(node, location);
+}
+
+void World::RestartDatabase() {
+  story_->Tell("the database restarts");
+  database_.Restart();
+}
+
+void World::StopAll() {
+  for (Replica& replica : replicas_) {
+    if (replica.is_running()) {
+      story_->Tell(replica.name + " stops");
+      replica.Stop();
+    }
+  }
+}
+
+void World::RestoreWithoutProcesses() {
+  StopAll();
+  Restore();
+  Replica& replica = AnyReplica();
+  story_->Tell(replica.name + " starts");
+  replica.Start();
+  Settle(milliseconds(Below(700)));
 }
 
 void World::FailOver() {
@@ -238,7 +289,7 @@ void World::FailOver() {
   for (std::uint64_t lost = Below(7); lost > 0 && node != first_ && IsOnOwnStore(); --lost) {
     node = node->parent;
   }
-  Switch("a failover", *node);
+  Switch("a failover", *node, database_.current().whereabouts.location);
 }
 
 void World::Restore() {
@@ -251,8 +302,8 @@ void World::GoBack() {
   if (abandoned_.empty()) {
     return FailOver();
   }
-  Switch("back to an old primary",
-         OneIn(2) ? *abandoned_.back() : *abandoned_[Below(abandoned_.size())]);
+  const auto [head, location] = OneIn(2) ? abandoned_.back() : abandoned_[Below(abandoned_.size())];
+  Switch("back to an old primary", *head, location);
 }
 
 void World::SwapStore() {

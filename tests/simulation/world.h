@@ -39,13 +39,18 @@ class World {
   // Returns whether all replicas that can reach the store have come to serve it.
   bool Settle(Duration patience);
   void AwaitRecoveryUnderWay();
-  void Switch(const char* what, const Node& node);
+  // Works as Database::StartFrom.
+  void Switch(const char* what, const Node& node, const std::string& location = "");
+  void ConfirmIfHeld();
+  void StopAll();
   void SetClocksRight();
   void CutAllOffFor(Duration time);
   void SuspendFor(std::chrono::days days);
 
+  void RestartDatabase();
   void FailOver();
   void Restore();
+  void RestoreWithoutProcesses();
   void GoBack();
   void SwapStore();
   void SpoilCheckpoints();
@@ -65,8 +70,9 @@ class World {
   std::vector<void (World::*)()> disasters_;
   bool applies_early_ = false;  // Otherwise the lost writes stay listed until the end.
   const Node* strangers_ = nullptr;
-  const Node* first_ = nullptr;         // The oldest backup of the own store.
-  std::vector<const Node*> abandoned_;  // The heads of its former primaries.
+  const Node* first_ = nullptr;  // The oldest backup of the own store.
+  // The heads of its former primaries, and their locations.
+  std::vector<std::pair<const Node*, std::string>> abandoned_;
 };
 
 }  // namespace simulation

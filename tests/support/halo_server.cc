@@ -71,6 +71,13 @@ absl::StatusOr<std::unique_ptr<TestStore>> TestStore::OnFiles() {
   return store;
 }
 
+absl::StatusOr<std::unique_ptr<TestStore>> TestStore::At(std::vector<std::string> flags) {
+  std::unique_ptr<TestStore> store(new TestStore);
+  ASSIGN_OR_RETURN(store->directory_, PrivateDirectory::Make());
+  store->flags_ = std::move(flags);
+  return store;
+}
+
 absl::StatusOr<std::unique_ptr<TestStore>> TestStore::OnPostgres(bool pooled) {
   std::unique_ptr<TestStore> store(new TestStore);
   ASSIGN_OR_RETURN(store->directory_, PrivateDirectory::Make());

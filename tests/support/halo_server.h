@@ -39,6 +39,9 @@ class TestStore {
   static absl::StatusOr<std::unique_ptr<TestStore>> OnCluster(
       const PostgresCluster& cluster, const std::function<std::string(const std::string&)>& url);
 
+  // The store that these flags name.
+  static absl::StatusOr<std::unique_ptr<TestStore>> At(std::vector<std::string> flags);
+
   ~TestStore();
 
   // `--data-dir DIR` or `--database-url-file F`: for the server and the storage commands alike.

@@ -189,6 +189,21 @@ absl::Status PostgresCluster::TakeDataOf(const PostgresCluster& source) {
   return CopyFrom(source);
 }
 
+absl::Status PostgresCluster::Upgrade() {
+  ASSIGN_OR_RETURN(const std::string programs, ProgramDirectory());
+  // The shared template would bring the old cluster's system identifier.
+  ASSIGN_OR_RETURN(const auto empty, MakeTemplate());
+  const std::string old = data_directory() + ".old";
+  std::filesystem::rename(data_directory(), old);
+  RETURN_IF_ERROR(
+      RunToSuccess({.argv = {"cp", "-a", empty->path() + "/data", data_directory()}}, Patience()));
+  return RunToSuccess({.argv = {programs + "/pg_upgrade", "-b", programs, "-B", programs, "-d", old,
+                                "-D", data_directory(), "-U", "postgres", "--link"},
+                       .working_directory = socket_directory(),
+                       .user = ServerUser()},
+                      Patience());
+}
+
 absl::StatusOr<std::unique_ptr<PostgresCluster>> PostgresCluster::StartStandby(
     const PostgresCluster& primary, const std::string& name) {
   ASSIGN_OR_RETURN(std::unique_ptr<PrivateDirectory> directory, MakeClusterDirectory());

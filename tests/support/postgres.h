@@ -79,6 +79,9 @@ class PostgresCluster {
   // Throws a stopped server's data away for those of `source` as they are now.
   absl::Status TakeDataOf(const PostgresCluster& source);
 
+  // Moves a stopped server's data into a new cluster with pg_upgrade.
+  absl::Status Upgrade();
+
   // Makes a standby a primary; returns when it accepts writes.
   absl::Status Promote();
   // Restarts a primary as a standby that follows nobody.

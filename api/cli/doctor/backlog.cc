@@ -54,8 +54,8 @@ std::pair<std::string, std::string> ExplainOverdueDeletion(const JsonValue& item
             "Halo also waits while it doubts the time. Until then `halo restore` cancels it."};
   }
   return {"it is now due at " + TextAt(item, "deleteAfter"),
-          "Each restart of the store starts a delay over. If the resource is to go, run `halo "
-          "delete --now`, and shorten the kind's delay."};
+          "Each restore or loss of writes starts a delay over. If the resource is to go, run "
+          "`halo delete --now`."};
 }
 
 void JudgeOverdueDeletions(const JsonValue& overdue, Findings& findings) {

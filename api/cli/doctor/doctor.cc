@@ -26,6 +26,7 @@ constexpr std::pair<const char*, const char*> kAreas[] = {
     {"database", ""},
     {"rights", ""},
     {"store", ""},
+    {"history", ""},
     {"journal", "a readable store in --data-dir or --database-url-file"},
     {"disk", "--data-dir or --database-url-file"},
     {"server", "--server"},

@@ -73,7 +73,7 @@ const char* FateOfLostDenials(const std::string& denials) {
 
 void PrintRecovery(const JsonValue& result, std::ostream& out) {
   if (FlagAt(result, "held")) {
-    out << kHeldMessage << "\n";
+    out << HeldMessage() << "\n";
     if (!FlagAt(result, "open")) {
       return;
     }

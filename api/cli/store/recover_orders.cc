@@ -5,8 +5,10 @@
 #include "api/cli/core/terminal.h"
 #include "api/cli/store/storage.h"
 #include "api/cli/store/store.h"
+#include "api/cli/store/store_layout.h"
 #include "api/common/json_path.h"
 #include "api/control/recovery/orders.h"
+#include "engine/backend/verdict.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/text.h"
 #include "engine/base/utf8.h"
@@ -28,33 +30,27 @@ absl::Status AskForOrder(const OrderFlags& flags, const std::string& question) {
   return flags.is_confirmed ? absl::OkStatus() : AskToConfirm(question);
 }
 
-// A data directory reports its restore only to the first process that opens it.
-absl::StatusOr<std::unique_ptr<engine::Engine>> OpenForOrder(const StorageFlags& flags) {
-  ASSIGN_OR_RETURN(auto store, OpenRestoredStore(flags, Stores::kServerOnly));
-  if (store->history_changes_at_open() > 0) {
-    RETURN_IF_ERROR(recovery::MarkAsRestored(*store));
-  }
-  return store;
-}
-
 absl::StatusOr<JsonValue> SendConfirmation(const OrderFlags& flags) {
   if (!flags.names_store) {
     const std::string body = CanonicalJson(JsonObject{{"reason", flags.reason}});
     return HavingMember("confirmed", CallServer(*flags.server, "recovery/confirm", body));
   }
-  ASSIGN_OR_RETURN(const auto store, OpenForOrder(flags.store));
-  ASSIGN_OR_RETURN(const recovery::Whereabouts found, recovery::ReadWhereabouts(*store));
-  if (found.is_restored()) {
+  ASSIGN_OR_RETURN(const auto store, OpenRestoredStore(flags.store, Stores::kAny));
+  RETURN_IF_ERROR(engine::CheckNotMoved(*store, StoreCallDeadline()));
+  ASSIGN_OR_RETURN(const engine::Verdict found, engine::ReadVerdict(*store, StoreCallDeadline()));
+  if (found.witness == engine::Witness::kNobody &&
+      !StoreLayout::Of(store->journal().catalogue()).is_program) {
     RETURN_IF_ERROR(recovery::LeaveOrder(*store, recovery::OrderKind::kConfirm,
                                          {NameOfLocalUser(), flags.reason}));
   }
-  return JsonValue(JsonObject{{"confirmed", found.is_restored()}});
+  ASSIGN_OR_RETURN(const bool is_confirmed, recovery::ConfirmStore(*store));
+  return JsonValue(JsonObject{{"confirmed", is_confirmed}});
 }
 
 absl::Status RecoverConfirm(const OrderFlags& flags, Format format, std::ostream& out) {
   RETURN_IF_ERROR(AskForOrder(flags,
-                              "Kills and revocations that are newer than the backup stay lost, "
-                              "unless you repeat them.\nServe the restored store?"));
+                              "Kills, revocations and erasures that nothing remembers stay lost, "
+                              "and jobs may repeat their work.\nConfirm the restored store?"));
   return PrintResult(SendConfirmation(flags), format, out,
                      [](const JsonValue& result, std::ostream& text) {
                        text << (FlagAt(result, "confirmed") ? "confirmed the restore\n"
@@ -66,7 +62,7 @@ absl::Status RecoverWaive(const OrderFlags& flags, Format format, std::ostream& 
   RETURN_IF_ERROR(AskForOrder(flags,
                               "Credentials that were revoked after the backup will work again.\n"
                               "Waive the lost kills and revocations?"));
-  ASSIGN_OR_RETURN(const auto store, OpenForOrder(flags.store));
+  ASSIGN_OR_RETURN(const auto store, OpenRestoredStore(flags.store, Stores::kServerOnly));
   if (flags.store.data_dir.empty()) {
     RETURN_IF_ERROR(CheckNoReplicaRuns(
         *store, "so nothing was waived; stop all servers, and restore the backup again"));
@@ -84,7 +80,7 @@ absl::Status RecoverWaive(const OrderFlags& flags, Format format, std::ostream& 
 
 void AddRecoverOrders(Command& recover, ServerFlags& server) {
   Command& confirm =
-      recover.AddCommand("confirm", "serve a restored store that no replica remembers",
+      recover.AddCommand("confirm", "let a restored store be served, and its jobs run",
                          "halo recover confirm --reason 'the kills were repeated'");
   auto& of_confirm = confirm.Bind(RecoverConfirm);
   of_confirm.server = &server;
@@ -95,7 +91,7 @@ void AddRecoverOrders(Command& recover, ServerFlags& server) {
   auto& of_waive = waive.Bind(RecoverWaive);
   AddStorageFlags(waive, of_waive.store);
   for (const auto& [command, flags] : {std::pair(&confirm, &of_confirm), {&waive, &of_waive}}) {
-    command->Add("--reason", &flags->reason, "why; the audit keeps it", {.required = true});
+    command->Add("--reason", &flags->reason, "why; a server's audit keeps it", {.required = true});
     command->Add("-y,--yes", &flags->is_confirmed, "do not ask");
   }
 }

@@ -11,7 +11,6 @@
 #include "api/cli/store/store.h"
 #include "api/cli/store/store_layout.h"
 #include "api/common/json_path.h"
-#include "api/control/recovery/orders.h"
 #include "api/replica/store_identity.h"
 #include "engine/backend/reader.h"
 #include "engine/backend/stream_name.h"
@@ -137,17 +136,11 @@ absl::StatusOr<engine::View> ReadableState(engine::Journal& journal, engine::Fol
   return view;
 }
 
-struct ReplacedStore {
-  std::vector<std::string> unread;  // Damage must not stop a restore, so it is only listed.
-  engine::Tx known = {};            // Its snapshots know the backup's store up to here.
-  bool was_held = false;
-};
-
 // Saves the snapshots that a server saves when it stops. The next start finds them ahead of the
-// store, and commits their denials again.
+// store, and commits their denials again. Damage must not stop a restore, so it is only listed in
+// `unread`.
 absl::Status SaveReplacedState(const RestoreBackupFlags& flags, bool is_other,
-                               ReplacedStore& replaced) {
-  auto& [unread, known, was_held] = replaced;
+                               std::vector<std::string>& unread) {
   const auto store = OpenStore(flags.store, Stores::kAny);
   if (absl::IsDataLoss(store.status()) || absl::IsFailedPrecondition(store.status())) {
     unread.push_back(engine::MessageOf(store.status()));
@@ -158,7 +151,6 @@ absl::Status SaveReplacedState(const RestoreBackupFlags& flags, bool is_other,
   if (StoreLayout::Of(journal.catalogue()).is_program) {
     return absl::OkStatus();  // Only the server has denials.
   }
-  was_held = recovery::ReadWhereabouts(**store).value_or(recovery::Whereabouts()).is_restored();
   ASSIGN_OR_RETURN(
       const auto snapshots,
       engine::SnapshotDirectory::Open(flags.cache_dir.empty() ? flags.store.data_dir + "/snapshots"
@@ -172,7 +164,6 @@ absl::Status SaveReplacedState(const RestoreBackupFlags& flags, bool is_other,
       continue;
     }
     RETURN_IF_ERROR(view.status());
-    known = is_other ? known : std::max(known, view->tx);
     // Saving would remove what an earlier restore has left for the next start.
     RETURN_IF_ERROR(snapshots.KeepLost(lane, journal, engine::Deadline::Infinite()));
     // With a snapshot of the replaced store, the next start would refuse the accepted one.
@@ -193,16 +184,6 @@ engine::Tx LastTxOfBackup(const std::vector<engine::StreamTail>& tails) {
   return last;
 }
 
-// If nothing here knows what followed the backup, the next start must hold the store.
-std::map<std::string, std::string> MarksOfBackup(const ReplacedStore& replaced,
-                                                 const engine::file::BackupRows& backup) {
-  if (StoreLayout::Of(backup.catalogue).is_program ||
-      (replaced.known >= LastTxOfBackup(backup.tails) && !replaced.was_held)) {
-    return {};
-  }
-  return recovery::RowsOfRestore(replaced.was_held);
-}
-
 void PrintRestoredBackup(const JsonValue& result, std::ostream& out) {
   out << "verified and restored " << Cell(result, "file") << ", up to transaction "
       << Cell(result, "tx") << "\n";
@@ -211,6 +192,7 @@ void PrintRestoredBackup(const JsonValue& result, std::ostream& out) {
       out << "kept the replaced store in " << Cell(result, "kept")
           << "; only that has the writes since the backup\n";
     }
+    out << "the program's jobs wait until you have run `halo recover confirm`\n";
     return;
   }
   if (Cell(result, "kept").empty()) {
@@ -224,11 +206,8 @@ void PrintRestoredBackup(const JsonValue& result, std::ostream& out) {
     out << "it is damaged, and denials in this part may stay lost: " << Cell(result, "unread")
         << "\n";
   }
-  out << (FlagAt(result, "needsConfirmation")
-              ? "unless a snapshot has the kills and revocations since the backup, the next start "
-                "waits until you have repeated them and run `halo recover confirm`\n"
-              : "the next start commits its denials again; `halo recover` then lists the other "
-                "writes\n");
+  out << "the next start commits the denials of its snapshots again, and holds the store until you "
+         "have run `halo recover confirm`\n";
 }
 
 absl::Status RestoreBackupFile(const RestoreBackupFlags& flags, Format format, std::ostream& out) {
@@ -244,15 +223,14 @@ absl::Status RestoreBackupFile(const RestoreBackupFlags& flags, Format format, s
     return absl::FailedPreconditionError(
         flags.store.data_dir + " has no store; check --data-dir, or give --create for a new one");
   }
-  ReplacedStore replaced;
+  std::vector<std::string> unread;
   bool is_other = false;
   const engine::file::RestoreOptions options{
       .backup = flags.file,
       .dir = flags.store.data_dir,
       .keep = flags.keep.empty() ? PlaceForReplacedStore(flags.file) : flags.keep,
       .check_backup = std::bind_front(CheckBackupsStore, std::cref(flags), std::ref(is_other)),
-      .before_replacing = [&] { return SaveReplacedState(flags, is_other, replaced); },
-      .marks = std::bind_front(MarksOfBackup, std::cref(replaced))};
+      .before_replacing = [&] { return SaveReplacedState(flags, is_other, unread); }};
   Progress progress("verifying and restoring the backup", 0);
   progress.ShowLabel();
   ASSIGN_OR_RETURN(const engine::file::Restored restored, engine::file::RestoreBackup(options));
@@ -260,7 +238,8 @@ absl::Status RestoreBackupFile(const RestoreBackupFlags& flags, Format format, s
   JsonObject result{{"file", flags.file},
                     {"tx", Raw(LastTxOfBackup(restored.tails))},
                     {"verified", true},
-                    {"unread", JsonTexts(replaced.unread)}};
+                    {"needsConfirmation", true},
+                    {"unread", JsonTexts(unread)}};
   if (restored.has_replaced) {
     result.emplace("kept", options.keep);
   }
@@ -269,8 +248,6 @@ absl::Status RestoreBackupFile(const RestoreBackupFlags& flags, Format format, s
   }
   if (IsProgramStore(flags.store)) {
     result.emplace("programStore", true);
-  } else if (restored.is_marked) {
-    result.emplace("needsConfirmation", true);
   }
   return PrintResult(JsonValue(std::move(result)), format, out, PrintRestoredBackup);
 }

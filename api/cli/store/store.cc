@@ -20,6 +20,7 @@
 #include "api/dispatch/commit.h"
 #include "api/replica/cursor_key.h"
 #include "api/replica/store.h"
+#include "api/replica/store_identity.h"
 #include "engine/backend/reader.h"
 #include "engine/backend/row_damage.h"
 #include "engine/base/await.h"
@@ -27,6 +28,7 @@
 #include "engine/base/log_sink.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/text.h"
 #include "engine/store/own_streams.h"
 #include "projections/all.h"
 
@@ -41,11 +43,8 @@ struct DetachFlags {
   StorageFlags store;
   std::string reason;
   bool is_confirmed = false;
+  std::string id = {};
 };
-
-engine::Deadline StoreCallDeadline() {
-  return engine::Deadline::After(std::chrono::seconds(30));
-}
 
 absl::Status CheckCanHaveId(const engine::Journal& journal) {
   return StoreLayout::Of(journal.catalogue()).lineage.stream != engine::StreamId::kInvalid
@@ -90,11 +89,15 @@ class LiveReplicaCheck {
       : presence_(presence), consequence_(std::move(consequence)) {}
 
   const std::string& own_name() const { return self_.name; }
+  // From now on a replica counts only if it follows this lineage. Others refuse the store.
+  void WatchOnlyFollowersOf(const engine::StreamTail& lineage) { lineage_ = lineage; }
 
   // Fails if another replica has sent a heartbeat since the first call.
   absl::Status Check() {
     ASSIGN_OR_RETURN(engine::Pulse pulse, presence_.Beat(self_, StoreCallDeadline()));
-    std::erase_if(pulse.replicas, [this](const auto& other) { return other.name == self_.name; });
+    std::erase_if(pulse.replicas, [this](const engine::Replica& other) {
+      return other.name == self_.name || !FollowsLineage(other);
+    });
     if (!std::exchange(has_checked_, true)) {
       first_ = pulse.replicas;
     }
@@ -108,11 +111,12 @@ class LiveReplicaCheck {
     return absl::OkStatus();
   }
 
-  // Checks for as long as a replica takes to send ten heartbeats.
+  // Checks for as long as a replica takes to send ten heartbeats. The last heartbeat of a follower
+  // can still name an earlier lineage, so finding none of those proves nothing.
   absl::Status Watch() {
     constexpr int kChecks = 20;
     RETURN_IF_ERROR(Check());
-    for (int i = 0; i < kChecks && !first_.empty(); ++i) {
+    for (int i = 0; i < kChecks && (lineage_ || !first_.empty()); ++i) {
       engine::SleepFor(std::chrono::milliseconds(250));
       RETURN_IF_ERROR(Check());
     }
@@ -120,12 +124,19 @@ class LiveReplicaCheck {
   }
 
  private:
+  bool FollowsLineage(const engine::Replica& other) const {
+    return !lineage_ || std::ranges::any_of(other.streams, [this](const auto& stream) {
+      return stream.stream == lineage_->stream && stream.history == lineage_->digest;
+    });
+  }
+
   engine::Presence& presence_;
   const std::string consequence_;
   const engine::Replica self_{
       .name = "detach-" + engine::NewUuidV7(engine::SystemClock().Now(), engine::SystemRandom()),
       .at = {},
       .streams = {}};
+  std::optional<engine::StreamTail> lineage_;
   bool has_checked_ = false;
   std::vector<engine::Replica> first_;
 };
@@ -142,13 +153,14 @@ engine::Proposal ProposeDetach(const DetachFlags& flags, const std::string& form
 }
 
 absl::Status DetachProgramStore(engine::Engine& engine, const engine::Proposal& proposal,
-                                LiveReplicaCheck& replicas) {
+                                const std::string& id, LiveReplicaCheck& replicas) {
   // Only the program can fold its tables, so this looks for damage in their rows.
   RETURN_IF_ERROR(VerifyRecords(engine.journal()));
   engine::RuntimeSetup setup;
   setup.options.heartbeat.replica = replicas.own_name();
   setup.options.checkpoints.enabled = false;
   setup.lineage.format = StoreLayout::Of(engine.journal().catalogue()).lineage;
+  setup.lineage.detached_id = id;
   setup.main.push_back(engine::MakeLineageProjection(setup.lineage.format));
   engine::AddAuditLog(setup);
   setup.after_replay = [](engine::Follower& /*main*/, engine::Follower& /*audit*/) {
@@ -164,9 +176,10 @@ absl::Status DetachProgramStore(engine::Engine& engine, const engine::Proposal& 
 }
 
 absl::Status DetachServerStore(engine::Engine& engine, const engine::Proposal& proposal,
-                               LiveReplicaCheck& replicas) {
+                               const std::string& id, LiveReplicaCheck& replicas) {
   StoreOptions options;
   options.heartbeat.replica = replicas.own_name();
+  options.detached_id = id;
   options.checkpoints.enabled = false;  // A damaged store must not be detached.
   ASSIGN_OR_RETURN(const auto store, Store::Open(engine, projections::MainProjections(),
                                                  projections::AuditProjections(), options));
@@ -175,10 +188,7 @@ absl::Status DetachServerStore(engine::Engine& engine, const engine::Proposal& p
   // A mirror without a store id knows its store only by this key. It goes first, so that no crash
   // leaves it in a detached store.
   RETURN_IF_ERROR(engine.key_value().Delete(kCursorKeyRow, StoreCallDeadline()));
-  RETURN_IF_ERROR(DetachWithoutInheritance(*store, proposal, [&] { return replicas.Check(); }));
-  // The copy is a store of its own now, so no restore waits for a confirmation.
-  ASSIGN_OR_RETURN(const recovery::Whereabouts found, recovery::ReadWhereabouts(engine));
-  return recovery::RecordLocation(engine, found.location);
+  return DetachWithoutInheritance(*store, proposal, [&] { return replicas.Check(); });
 }
 
 // They would tell the next start that it belongs to the original.
@@ -194,24 +204,38 @@ absl::Status RemoveCopiedSnapshots(const std::string& data_dir) {
 
 // Returns the former id and the new one.
 absl::StatusOr<JsonValue> Detach(const DetachFlags& flags) {
+  ASSIGN_OR_RETURN(const std::string id, ReadIdFlag(flags.id));
   ASSIGN_OR_RETURN(const auto opened, OpenRestoredStore(flags.store, Stores::kAny));
   engine::Engine& engine = *opened;
   RETURN_IF_ERROR(CheckCanHaveId(engine.journal()));
   ASSIGN_OR_RETURN(const engine::Branch former, ReadNewestBranch(engine.journal()));
+  if (!id.empty() && id == former.store_id) {
+    return absl::FailedPreconditionError(
+        "the store has that id already, so it is no new copy of another store; if a detach was "
+        "interrupted and the store is held, run `halo recover confirm`");
+  }
   if (!GUARD("detach.asks", flags.is_confirmed)) {
     RETURN_IF_ERROR(ConfirmDetach(former.store_id));
   }
   LiveReplicaCheck replicas(
       engine.presence(),
       "so it was not detached; check that the URL names the copy, and stop the copy's servers");
+  // The replicas that know the given id may keep running, and wait for it.
+  if (!id.empty() && !former.store_id.empty()) {
+    ASSIGN_OR_RETURN(const auto tails, engine.journal().Tails(StoreCallDeadline()));
+    const engine::StreamId lineage = StoreLayout::Of(engine.journal().catalogue()).lineage.stream;
+    replicas.WatchOnlyFollowersOf(*std::ranges::find(tails, lineage, &engine::StreamTail::stream));
+  }
   RETURN_IF_ERROR(flags.store.data_dir.empty() ? replicas.Watch() : replicas.Check());
   const engine::Proposal proposal = ProposeDetach(flags, former.store_id);
   if (StoreLayout::Of(engine.journal().catalogue()).is_program) {
-    RETURN_IF_ERROR(DetachProgramStore(engine, proposal, replicas));
+    RETURN_IF_ERROR(DetachProgramStore(engine, proposal, id, replicas));
   } else {
-    RETURN_IF_ERROR(DetachServerStore(engine, proposal, replicas));
+    RETURN_IF_ERROR(DetachServerStore(engine, proposal, id, replicas));
     RETURN_IF_ERROR(RemoveCopiedSnapshots(flags.store.data_dir));
   }
+  // The copy is a store of its own now, so no restore waits for a confirmation.
+  RETURN_IF_ERROR(recovery::ConfirmStore(engine).status());
   ASSIGN_OR_RETURN(const engine::Branch branch, ReadNewestBranch(engine.journal()));
   return JsonObject{{"id", branch.store_id}, {"formerId", former.store_id}};
 }
@@ -225,8 +249,20 @@ absl::Status DetachStore(const DetachFlags& flags, Format format, std::ostream& 
 
 }  // namespace
 
-absl::Status DetachCopy(const StorageFlags& copy) {
-  return Detach({copy, "halo store copy", /*is_confirmed=*/true}).status();
+engine::Deadline StoreCallDeadline() {
+  return engine::Deadline::After(std::chrono::seconds(30));
+}
+
+absl::StatusOr<std::string> ReadIdFlag(const std::string& text) {
+  std::string id = engine::LowerCase(engine::Trim(text, " \t\r\n"));
+  if (!text.empty() && !IsStoreId(id)) {
+    return absl::InvalidArgumentError("--id must be an id that `halo store id` printed");
+  }
+  return id;
+}
+
+absl::Status DetachCopy(const StorageFlags& copy, const std::string& id) {
+  return Detach({copy, "halo store copy", /*is_confirmed=*/true, id}).status();
 }
 
 absl::StatusOr<std::unique_ptr<engine::Engine>> OpenRestoredStore(const StorageFlags& flags,
@@ -278,6 +314,7 @@ void AddStoreCommands(Command& halo) {
                                      "halo store detach --data-dir ./staging-data");
   auto& flags = detach.Bind(DetachStore);
   AddStorageFlags(detach, flags.store);
+  detach.Add("--id", &flags.id, "give it this id, such as staging's, instead of a new one");
   detach.Add("--reason", &flags.reason, "why; the audit keeps it");
   detach.Add("-y,--yes", &flags.is_confirmed, "do not ask");
   AddCopyCommands(store);

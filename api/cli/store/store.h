@@ -29,8 +29,13 @@ absl::Status CheckNoReplicaRuns(engine::Engine& engine, const std::string& conse
 // Returns the account that runs this command, for the audit.
 std::string NameOfLocalUser();
 
-// Works as `halo store detach --yes`.
-absl::Status DetachCopy(const StorageFlags& copy);
+engine::Deadline StoreCallDeadline();
+
+// Returns the value of `--id` as stores have it. Fails with kInvalidArgument unless it is an id, or
+// empty.
+absl::StatusOr<std::string> ReadIdFlag(const std::string& text);
+// Works as `halo store detach --yes --id ID`.
+absl::Status DetachCopy(const StorageFlags& copy, const std::string& id);
 
 // Adds `copy` and `reclaim`.
 void AddCopyCommands(Command& store);

@@ -148,9 +148,9 @@ void Recoverer::RecoverUntilStopped() {
                     {{"error", last_failure}});
       }
     }
-    if (!has_work_ && restore_hold_.IsDue()) {
+    if (!has_work_) {
       // The review stays due after a failure, and readiness names what ails the store.
-      restore_hold_.Review([this] { return CheckNothingIsLost(); }).IgnoreError();
+      restore_hold_.ReviewIfDue([this] { return CheckNothingIsLost(); }).IgnoreError();
     }
     // Streams that are withheld cannot be saved.
     if (!has_work_ && !met_damage_ && !restore_hold_.is_withholding() &&
@@ -224,11 +224,7 @@ absl::Status Recoverer::AwaitRebuild() {
   return store_.audit().follower().ViewForWriters()->Whole();
 }
 
-// A copy of the database can answer as the same incarnation, so a catch-up alone may not tell.
 absl::Status Recoverer::CheckNothingIsLost() {
-  engine::Follower* const followers[] = {&store_.main().follower(), &store_.audit().follower()};
-  RETURN_IF_ERROR(CheckHeads(store_.journal(), followers, StepDeadline()));
-  RETURN_IF_ERROR(ConfirmHistory(store_.journal(), store_.main().follower(), StepDeadline()));
   RETURN_IF_ERROR(AwaitRebuild());
   return has_work_ ? absl::AbortedError("the history has changed") : absl::OkStatus();
 }
@@ -246,6 +242,20 @@ absl::Status Recoverer::WaiveIfOrdered(std::span<const Comparison> comparisons) 
   return absl::OkStatus();
 }
 
+// Staging's nightly refresh replaces one clone by another, and nothing of the first shall return.
+void Recoverer::ForgetEarlierClones(std::vector<Comparison>& comparisons) {
+  for (std::size_t i = comparisons.size(); i-- > 0;) {
+    const engine::Lineage& now = projections::LineageIn(*comparisons[i].now);
+    if (now.IsLaterCloneThan(projections::LineageIn(*comparisons[i].kept))) {
+      engine::Log(engine::Severity::kInfo, "the store is a new clone, so this replica begins anew");
+      comparisons.erase(comparisons.begin() + static_cast<std::ptrdiff_t>(i));
+      pending_.erase(pending_.begin() + static_cast<std::ptrdiff_t>(i));
+      audits_.clear();
+      owes_snapshot_ = store_.snapshots() != nullptr;
+    }
+  }
+}
+
 absl::Status Recoverer::Recover() {
   compared_drops_ = store_.identity().drops();
   RETURN_IF_ERROR(AwaitRebuild());
@@ -260,6 +270,7 @@ absl::Status Recoverer::Recover() {
                              std::ranges::none_of(comparisons, &Comparison::is_foreign));
   }
   RETURN_IF_ERROR(CheckStoreIsCompared(*store_.main().Last(), comparisons));
+  ForgetEarlierClones(comparisons);
   RETURN_IF_ERROR(ReadStoreClock());
   RETURN_IF_ERROR(WaiveIfOrdered(comparisons));
   RETURN_IF_ERROR(RecordLosses(comparisons));
@@ -278,8 +289,10 @@ absl::Status Recoverer::Recover() {
   RETURN_IF_ERROR(CheckSameHistory());
   for (; holds_ > 0; --holds_) {
     store_.main().follower().Release();
-    engine::Log(engine::Severity::kInfo, "recovered from lost history",
-                {{"lost_tx", Raw(pending_.back().view->tx)}});
+    if (!pending_.empty()) {
+      engine::Log(engine::Severity::kInfo, "recovered from lost history",
+                  {{"lost_tx", Raw(pending_.back().view->tx)}});
+    }
   }
   if (met_damage_) {
     engine::Log(engine::Severity::kError,
@@ -363,12 +376,6 @@ absl::Status Recoverer::RecordLosses(const std::vector<Comparison>& comparisons)
     if (comparison.is_lost() || !MissingWrites(comparison, false).empty()) {
       losses.push_front(&comparison);
     }
-  }
-  // A state that the backup has overtaken says nothing of the time after the backup. Nor does an
-  // audit alone, which is all that a replica saves of a store that it holds.
-  const auto reaches_end = [](const Comparison& one) { return one.kept->tx >= one.now->tx; };
-  if (!losses.empty() || std::ranges::any_of(comparisons, reaches_end)) {
-    restore_hold_.NoteMemory(std::ranges::none_of(comparisons, &Comparison::is_foreign));
   }
   if (losses.empty() && (lost_audit || owes_loss_)) {
     losses.push_back(nullptr);

@@ -36,6 +36,7 @@ class Recoverer {
   absl::Status Recover();
   absl::Status AwaitRebuild();
   absl::Status CheckNothingIsLost();
+  void ForgetEarlierClones(std::vector<Comparison>& comparisons);
   absl::Status WaiveIfOrdered(std::span<const Comparison> comparisons);
   absl::Status CheckSameHistory() const;
   absl::Status Write(const Proposer& propose);

@@ -12,86 +12,63 @@
 
 namespace api::recovery {
 
-absl::Status ConfirmRestore(Store& store, const std::string& location,
-                            const engine::AuditDraft& entry) {
+absl::Status AuditConfirmation(Store& store, const engine::AuditDraft& entry) {
   const auto propose = [&entry](const engine::DecideContext& /*context*/) {
     return engine::Proposal{
         .records = {}, .audit = entry, .handling = {.outlives_audit = true, .audits_alone = true}};
   };
-  const absl::Status audited = Commit(store.committer(), propose, StepDeadline());
+  absl::Status audited = Commit(store.committer(), propose, StepDeadline());
   // A damaged audit must not hold the store for good.
-  if (engine::ReasonOf(audited) == engine::Reason::kAuditUnavailable) {
-    engine::Log(engine::Severity::kWarning, "confirmed the restore without an audit entry",
-                {{"actor", entry.actor}});
-  } else {
-    RETURN_IF_ERROR(audited);
+  if (engine::ReasonOf(audited) != engine::Reason::kAuditUnavailable) {
+    return audited;
   }
-  RETURN_IF_ERROR(RecordLocation(store.engine(), location));
-  return RemoveOrder(store.engine(), OrderKind::kConfirm);
+  engine::Log(engine::Severity::kWarning, "confirmed the restore without an audit entry",
+              {{"actor", entry.actor}});
+  return absl::OkStatus();
 }
 
 RestoreHold::RestoreHold(Store& store)
-    : store_(store), owes_mark_(store.engine().history_changes_at_open() > 0) {
-  const absl::StatusOr<Whereabouts> found = Look();
-  remembers_ = GUARD("recovery.holds-restore", found.ok() && !found->is_restored());
-  SetWithholding(!remembers_);
+    : store_(store), vouching_(store.runtime(), engine::StoreUser::kServer) {
+  SetWithholding(state() == engine::HistoryState::kUnknown);
 }
 
-bool RestoreHold::IsDue() const {
-  return is_withholding_ || reviewed_epoch_ != store_.heartbeat().counters().epoch;
-}
-
-void RestoreHold::NoteMemory(bool remembers) {
-  remembers_ = remembers && !store_.hold().is_held();
-}
-
-// A data directory reports a loss only once, so the mark keeps it across a restart.
-absl::StatusOr<Whereabouts> RestoreHold::Look() {
-  if (owes_mark_) {
-    RETURN_IF_ERROR(MarkAsRestored(store_.engine()));
-    owes_mark_ = false;
+// The server keeps its losses in the journal, until a person has closed them.
+engine::HistoryState RestoreHold::state() const {
+  if (GUARD_AGAINST("recovery.holds-restore",
+                    vouching_.verdict().witness == engine::Witness::kNobody)) {
+    return engine::HistoryState::kUnknown;
   }
-  return ReadWhereabouts(store_.engine());
+  const engine::ViewPtr view = store_.main().follower().ViewForWriters();
+  return KeptImage<projections::Recovery>(*view).IsOpen() ? engine::HistoryState::kKnownLoss
+                                                          : engine::HistoryState::kWhole;
 }
 
-absl::StatusOr<bool> RestoreHold::Answer(const std::string& location) {
+absl::Status RestoreHold::AuditOrder() {
   ASSIGN_OR_RETURN(const auto order, FindOrder(store_.engine(), OrderKind::kConfirm));
-  if (order) {
-    RETURN_IF_ERROR(
-        ConfirmRestore(store_, location,
-                       {.actor = kRecoveryActor,
-                        .action = "recovery.confirm",
-                        .details = {{"user", order->user}, {"reason", order->reason}}}));
-  } else if (remembers_) {
-    RETURN_IF_ERROR(RecordLocation(store_.engine(), location));
+  if (!order) {
+    return absl::OkStatus();
   }
-  return order.has_value() || remembers_;
+  RETURN_IF_ERROR(
+      AuditConfirmation(store_, {.actor = kRecoveryActor,
+                                 .action = "recovery.confirm",
+                                 .details = {{"user", order->user}, {"reason", order->reason}}}));
+  return RemoveOrder(store_.engine(), OrderKind::kConfirm);
 }
 
-absl::Status RestoreHold::Review(const std::function<absl::Status()>& catch_up) {
-  const std::uint64_t epoch = store_.heartbeat().counters().epoch;
-  ASSIGN_OR_RETURN(const Whereabouts found, Look());
-  // This follows the look, so the replica has all that another has committed to end the hold.
-  if (found.is_restored() || is_withholding_) {
-    RETURN_IF_ERROR(catch_up());
+absl::Status RestoreHold::ReviewIfDue(absl::FunctionRef<absl::Status()> recover) {
+  if (!vouching_.IsDue() && !is_unfinished_) {
+    return absl::OkStatus();
   }
-  RETURN_IF_ERROR(store_.main().Last()->refusal);
-  bool holds = false;
-  if (found.is_restored()) {
-    remembers_ = remembers_ && !found.needs_admin();
-    ASSIGN_OR_RETURN(const bool is_answered, Answer(found.location));
-    holds = !is_answered;
+  is_unfinished_ = true;
+  RETURN_IF_ERROR(vouching_.Review(recover));
+  if (vouching_.verdict().witness == engine::Witness::kPerson) {
+    RETURN_IF_ERROR(AuditOrder());
   }
-  remembers_ = !holds;
-  SetWithholding(holds);
-  if (holds && !store_.hold().is_held()) {
-    engine::Log(engine::Severity::kError, "holding the store", {{"why", kHeldMessage}});
-  }
-  store_.hold().Set(holds);
-  if (!found.recorded && !found.location.empty()) {
-    RETURN_IF_ERROR(RecordLocation(store_.engine(), found.location));
-  }
-  reviewed_epoch_ = epoch;
+  const engine::HistoryState now = state();
+  SetWithholding(now == engine::HistoryState::kUnknown);
+  vouching_.Tell(now);
+  store_.hold().Set(is_withholding_);
+  is_unfinished_ = false;
   return absl::OkStatus();
 }
 

@@ -351,11 +351,13 @@ Response ConfirmHeldStore(Store& store, const Call& call) {
   if (reason.empty() || engine::CountCharacters(reason) > 1000) {
     return ControlError(400, "reason must have 1 to 1000 characters");
   }
-  const absl::StatusOr<Whereabouts> found = ReadWhereabouts(store.engine());
+  const absl::StatusOr<engine::Verdict> found = engine::ReadVerdict(store.engine(), StepDeadline());
+  const bool is_held = found.ok() && found->witness == engine::Witness::kNobody;
   absl::Status status = found.status();
-  if (status.ok() && found->is_restored()) {
-    status = ConfirmRestore(store, found->location,
-                            AuditDraftOf(call, "recovery.confirm", "", {{"reason", reason}}));
+  if (is_held) {
+    status =
+        AuditConfirmation(store, AuditDraftOf(call, "recovery.confirm", "", {{"reason", reason}}));
+    status = status.ok() ? ConfirmStore(store.engine()).status() : status;
   }
   if (!status.ok()) {
     return StoreFailure(*call.request, status);
@@ -363,7 +365,7 @@ Response ConfirmHeldStore(Store& store, const Call& call) {
   // The caller's next request to this replica shall find the store released.
   store.kept().Wake();
   store.hold().AwaitEnd(call.request->deadline());
-  return JsonResponse(200, CanonicalJson(JsonObject{{"confirmed", found->is_restored()}}));
+  return JsonResponse(200, CanonicalJson(JsonObject{{"confirmed", is_held}}));
 }
 
 }  // namespace

@@ -36,7 +36,7 @@ paths:
   /api/v1/recovery/confirm:
     post:
       operationId: confirmRestore
-      summary: Serve a restored store that no replica remembers
+      summary: Serve a restored store for which no replica vouches
       description: While the store is held, only an operator's token is accepted.
       requestBody:
         required: true

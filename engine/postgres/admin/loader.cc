@@ -44,6 +44,9 @@ class PostgresLoader final : public Loader {
 
   absl::Status Begin(Duration lock_wait) {
     const Limits limits = LimitsFor(Deadline::After(lock_wait));
+    ASSIGN_OR_RETURN(const EpochStatements* epochs,
+                     statements_.EpochsFor(transaction_.connection(), Deadline::After(lock_wait)));
+    note_life_ = {"", epochs->note.sql};
     RETURN_IF_ERROR(transaction_.Begin(statements_.begin));
     // It takes no mark, because a watchdog would end an import that waits for its source.
     Params settings;
@@ -56,6 +59,8 @@ class PostgresLoader final : public Loader {
     RETURN_IF_ERROR(CheckEmpty("halo_journal"));
     // The mark of an earlier journal would hide the placed rows above it.
     RETURN_IF_ERROR(Run({"", "delete from halo_durable"}).status());
+    // A verdict on the empty store must not stand in for the source's.
+    RETURN_IF_ERROR(Run({"", "delete from halo_kv where key like 'recovery/%'"}).status());
     for (const SideTable& table : SideTables()) {
       RETURN_IF_ERROR(table.is_transient ? absl::OkStatus() : CheckEmpty(table.name));
     }
@@ -113,8 +118,10 @@ class PostgresLoader final : public Loader {
     return Run({"", sql}).status();
   }
 
+  // A store that has brought no location gets this one, so that its first backup is known as one.
   absl::Status Commit() override {
-    RETURN_IF_ERROR(copy_.Finish());
+    RETURN_IF_ERROR(Run(note_life_).status());
+    RETURN_IF_ERROR(Run(statements_.record_location).status());
     return transaction_.Commit();
   }
 
@@ -135,6 +142,7 @@ class PostgresLoader final : public Loader {
   JournalCopy copy_{transaction_.connection()};
   const Statements statements_;
   const Catalogue catalogue_;
+  Statement note_life_;
   Timestamp started_at_;
 };
 

@@ -276,6 +276,9 @@ absl::Status RunAll(Connection& connection, pqxx::transaction_base& work, Run& r
   if (!names.empty() || !run.restored_routines.empty()) {
     ResetRightsOfNewObjects(work, run.schema, before);
   }
+  if (run.is_new_store && names.size() == run.migrations.size()) {
+    work.exec(Statements(run.schema).record_location.sql);
+  }
   if (!run.grant_to.empty()) {
     RETURN_IF_ERROR(GrantToServer(work, run.schema, run.grant_to));
   }

@@ -135,11 +135,12 @@ absl::StatusOr<Origin> PostgresPresence::CommitEmpty(Deadline deadline) {
   return written.life.origin;
 }
 
-absl::StatusOr<std::string> PostgresPresence::ReadLocation(Deadline deadline) {
+absl::StatusOr<Whereabouts> PostgresPresence::ReadWhereabouts(Deadline deadline) {
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kShared, deadline));
+  ASSIGN_OR_RETURN(const EpochStatements* epochs, statements_.EpochsFor(*lease, deadline));
   ASSIGN_OR_RETURN(const Result row,
-                   AskPresent({*lease, statements_, lives_, deadline}, {statements_.location, {}}));
-  return std::string(row.Bytes(0, 0));
+                   AskPresent({*lease, statements_, lives_, deadline}, {epochs->whereabouts, {}}));
+  return Whereabouts{std::string(row.Bytes(0, 0)), row.Int32(0, 1), row.Bool(0, 2)};
 }
 
 absl::StatusOr<bool> PostgresPresence::KeepBarrierRaised(Deadline deadline) {

@@ -28,7 +28,7 @@ class PostgresPresence final : public Presence {
   absl::StatusOr<Life> NoteLife(Deadline deadline) override;
   absl::StatusOr<Pulse> Beat(const Replica& self, Deadline deadline) override;
   absl::StatusOr<Origin> CommitEmpty(Deadline deadline) override;
-  absl::StatusOr<std::string> ReadLocation(Deadline deadline) override;
+  absl::StatusOr<Whereabouts> ReadWhereabouts(Deadline deadline) override;
 
   // Works as Engine::RaiseBarrier. Each later beat raises the barrier again if it finds it lowered.
   absl::StatusOr<bool> KeepBarrierRaised(Deadline deadline);

@@ -104,6 +104,7 @@ std::string StallLimitSql();
 // The statements that identify the server's current incarnation.
 struct EpochStatements {
   // Gives the incarnation a row in halo_epoch if it has none, or if the database is a new copy.
+  // Marks a promoted backup with kBackupLocation.
   Statement note;
   // Adds a further row if the database was restored since a heartbeat. That heartbeat's $1 replica,
   // $2 time, $3 journal oid, $4 epoch. Runs after `note`.
@@ -112,6 +113,7 @@ struct EpochStatements {
   Statement read;
   Statement identify;       // As `ping`, then the system identifier and the timeline.
   Statement lease_acquire;  // As Statements::lease_renew; after `note`.
+  Statement whereabouts;    // Returns the members of Whereabouts.
 };
 
 // The way by which a role reads the journal.
@@ -192,7 +194,7 @@ struct Statements {
   Statement standby_ping;  // It adds synchronous_standby_names to `ping`.
   Statement last_tx;
   Statement notify;    // $1 origin, $2 tx. It names the highest mark instead, if that is higher.
-  Statement location;  // As Presence::ReadLocation.
+  Statement record_location;  // Adds the row kLocationRow if there is none.
 
   EpochStatements epochs;
   EpochStatements epochs_without_timeline;  // For servers that refuse the WAL functions.

@@ -34,6 +34,8 @@ class DueRows final : public RetriedWork {
   DueRows(StoreCore& core, Stream index, Store::DecideDue decide, const JobOptions& options)
       : RetriedWork(core, options), index_(std::move(index)), decide_(std::move(decide)) {}
 
+  bool fires_timers() const override { return true; }
+
  private:
   // A row that has failed waits by itself, so that it holds up no other.
   struct FailedRow {
@@ -127,6 +129,8 @@ class DueRows final : public RetriedWork {
   absl::Status Decide(const std::vector<DueRow>& rows, ViewReader& state,
                       Failures& failures) const {
     failures.clear();
+    // The history may have changed since the attempt began.
+    RETURN_IF_ERROR(core().restore_watch().CheckJobMayRun(fires_timers()));
     const Deadline until = Deadline::After(kJobWriteTime);
     for (const DueRow& row : rows) {
       const void* const due = StateOf(state, row);

@@ -213,6 +213,21 @@ void LeasedJob::Look() {
   }
 }
 
+std::optional<JobWait> LeasedJob::StepUnlessHeld(Term& term) {
+  const auto check = [this] {
+    return core_->restore_watch().CheckJobMayRun(work_->fires_timers());
+  };
+  const absl::Status allowed = check();
+  if (std::exchange(is_held_, !allowed.ok()) || !allowed.ok()) {
+    Report(term, allowed);
+  }
+  if (allowed.ok()) {
+    return work_->Step(*this, term);
+  }
+  // A shared error expires.
+  return JobWait{kJobErrorLifetime / 4, [check](const View& /*view*/) { return check().ok(); }};
+}
+
 void LeasedJob::RunSteps() {
   const std::shared_ptr<Term> present = term();
   if (!std::exchange(has_stepped_, true)) {
@@ -222,7 +237,7 @@ void LeasedJob::RunSteps() {
   {
     const Callbacks::FenceScope fenced(&core_->callbacks(), present->fence());
     do {
-      wait = work_->Step(*this, *present);
+      wait = StepUnlessHeld(*present);
     } while (wait && wait->longest == Duration::zero() && present->valid());
   }
   wait ? LookSoon(*std::move(wait)) : EndTerm();

@@ -27,6 +27,7 @@ class JobWork {
   virtual std::optional<JobWait> Step(LeasedJob& job, Term& term) = 0;
   virtual bool has_checkpoint() const { return false; }
   virtual bool can_catch_up() const { return true; }
+  virtual bool fires_timers() const { return false; }
 };
 
 // Thread-safe.
@@ -60,6 +61,7 @@ class LeasedJob final : public ListedJob {
   void LookSoon(JobWait wait);
   void Look();
   void RunSteps();
+  std::optional<JobWait> StepUnlessHeld(Term& term);
   void EndTerm();
 
   void AddTimer(Deadline when, Timers::Task task, const std::stop_token& stop);
@@ -76,6 +78,7 @@ class LeasedJob final : public ListedJob {
   // Only that one call uses these.
   std::optional<Term::Signal> on_end_;
   bool has_stepped_ = false;  // The work has had a step in this term.
+  bool is_held_ = false;      // Its status says that it waits for a confirmation.
   Deadline share_again_ = Deadline::After({});
   std::optional<absl::Status> shared_;  // This term has told it.
 

@@ -31,7 +31,10 @@ class RestoreBackupCommandTest : public CommandTest {
     return Halo("restore-backup ../monday.db" + data_ + more);
   }
 
+  void Confirm() { ASSERT_THAT(Halo("recover confirm -y --reason r" + data_), StartsWith("0 ")); }
+
   void ExpectOnlyTheDenials() {
+    Confirm();
     Start();
     ASSERT_TRUE(Eventually([this] { return a().Get("/api/v1/killswitch").status == 200; }));
     EXPECT_EQ(a().Get("/api/v1/killswitch").At("/killed/0/experiment"), "opus-canary");
@@ -88,6 +91,7 @@ TEST_P(RestoreBackupCommandTest, RefusesAnotherStoresBackupUntilItIsAccepted) {
   }
   EXPECT_EQ(Shell(files), before);
   EXPECT_THAT(Halo(restore + " --accept-store " + id), Prints({"0 verified", "another store"}));
+  Confirm();
   Start();
   EXPECT_EQ(Halo("store id"), "0 " + id + "\n");
   EXPECT_THAT(Halo("kills"), Not(HasSubstr("opus-canary")));

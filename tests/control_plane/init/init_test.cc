@@ -208,7 +208,7 @@ TEST_P(InitOnPostgresTest, TheDataMovesToADatabaseAndTwoReplicasWithoutAnEdit) {
   for (const char* command :
        {"serve --config acme/halo.yaml", "import --from-data-dir acme/data --data-dir again"}) {
     EXPECT_THAT(Sh(std::string("timeout 50 halo-server ") + command),
-                testing::AllOf(StartsWith("1 "), HasSubstr("an import has moved the store")));
+                testing::AllOf(StartsWith("1 "), HasSubstr("has moved the store")));
   }
   EXPECT_EQ(Sh("rm acme/data/moved; halo-server migrate --data-dir acme/data"),
             "0 nothing to apply\n");

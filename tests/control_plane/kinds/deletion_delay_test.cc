@@ -154,17 +154,32 @@ TEST_P(DeletionDelayOnReplicasTest, OneReplicaDeletesInTheRequestersName) {
   EXPECT_EQ(a().Post(href + "/restore").At("/delete_after"), "<absent>");
 }
 
-TEST_P(DeletionDelayTest, EachStartOfADataDirectoryStartsTheDelayAgain) {
+TEST_P(DeletionDelayTest, ADelayOutlastsARestartButStartsAgainAfterAHold) {
   Start();
   Define("1h");
   const std::string href = Create(a(), "main").At("/href");
   a().Call({"DELETE", href, "", As(kAlice)});
-  for (int start = 0; start < 2; ++start) {
-    const std::string due = a().Get(href).At("/delete_after");
-    Must(a().server->Stop());
-    Start();
-    ASSERT_TRUE(Eventually([&] { return a().Get(href).At("/delete_after") > due; }));
-  }
+  // The job has looked at the first resource by the time that it deletes another.
+  const auto await_job = [this](const std::string& name) {
+    Define("1s");
+    const std::string other = Create(a(), name).At("/href");
+    a().Call({"DELETE", other, "", As(kCarol)});
+    return Eventually([&] { return Has(other, "/deleted_time"); });
+  };
+  ASSERT_TRUE(await_job("before"));
+  const std::string due = a().Get(href).At("/delete_after");
+  Must(a().server->Stop());
+  Start();
+  ASSERT_TRUE(await_job("after"));
+  EXPECT_EQ(a().Get(href).At("/delete_after"), due);
+
+  Must(a().server->Stop());
+  const std::string data = "--data-dir=" + store->data_dir();
+  Must(support::RunHalo({"backup", data, PathOf("backup.db")}));
+  Must(support::RunHalo({"restore-backup", data, PathOf("backup.db")}));
+  Must(support::RunHalo({"recover", "confirm", data, "--reason=r", "--yes"}));
+  Start();
+  ASSERT_TRUE(Eventually([&] { return a().Get(href).At("/delete_after") > due; }));
   EXPECT_EQ(Undo(kAlice).At("/changes/0/action"), "restore");
 }
 

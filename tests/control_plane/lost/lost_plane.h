@@ -33,7 +33,8 @@ class LostPlane : public Plane {
     }
   }
 
-  // A server on files must be stopped.
+  // Nothing tells the database of this, as after a disk was rolled back. A server on files must be
+  // stopped.
   void PutBack(const std::string& file = "backup.db") {
     if (GetParam() != "Files") {
       Must(support::Sql(store->owner_url(), "delete from halo_journal where tx > " + last_tx_));
@@ -43,6 +44,11 @@ class LostPlane : public Plane {
     std::filesystem::remove(store->data_dir() + "/halo.db-shm");
     std::filesystem::copy(PathOf(file), store->data_dir() + "/halo.db",
                           std::filesystem::copy_options::overwrite_existing);
+    std::filesystem::remove(store->data_dir() + "/streams");
+    Must(support::RunToSuccess(
+        {.argv = {"sqlite3", store->data_dir() + "/halo.db",
+                  "delete from halo_kv where cast(key as text) = 'recovery/location'"}},
+        engine::Deadline::Infinite()));
   }
 
   void Lose() {

@@ -1,4 +1,4 @@
-// A restored store that no replica remembers waits for an admin, and no other store does.
+// How a server holds a restored store. tests/nemesis/vouching_test.cc has the table of cases.
 
 #include "api/control/recovery/restore_hold.h"
 
@@ -49,13 +49,19 @@ class HeldStoreTest : public LostPlane {
     Write("url", support::WithRole(restored_url, "halo_app"));
   }
 
-  void RestoreInPlace() {
-    Run({"pg_restore", "-1", "--clean", "-d", store->owner_url(), PathOf("backup.db")});
+  // The restore may deadlock with a running replica, and is then rolled back.
+  bool RestoreInPlace() {
+    return Eventually([&] {
+      return support::RunToSuccess({.argv = {"pg_restore", "-1", "--clean", "-d",
+                                             store->owner_url(), PathOf("backup.db")}},
+                                   engine::Deadline::Infinite())
+          .ok();
+    });
   }
 
   void ExpectHold(const Replica& replica) {
     ASSERT_TRUE(Eventually([&] {
-      return replica.Get("/readyz").At("/reason") == api::kHeldMessage;
+      return replica.Get("/readyz").At("/reason") == api::HeldMessage();
     })) << replica.Get("/readyz").body;
     EXPECT_EQ(replica.Get("/api/v1/gateway/killswitch", Bearer(kGatewayToken)).status, 503);
     EXPECT_EQ(replica.Post(kClusters, R"({"kind":"Cluster","spec":{},"name":"new"})").status, 503);
@@ -108,26 +114,6 @@ TEST_P(HeldStoreTest, TakesOnlyKillsUntilAnAdminConfirmsIt) {
   EXPECT_EQ(a().Post("/api/v1/recovery/confirm", kWhy).At("/confirmed"), "false");
 }
 
-TEST_P(HeldStoreTest, AKillDuringTheHoldIsNoMemoryForTheNextRestore) {
-  ASSERT_NO_FATAL_FAILURE(BackUpAndKill());
-  RestoreElsewhere();
-  flags["cache-dir"] = PathOf("cache");
-  Start();
-  ASSERT_NO_FATAL_FAILURE(ExpectHold(a()));
-  ASSERT_EQ(a().Post(kKill, kWhy).status, 200);
-  if (GetParam() == "Files") {
-    Must(a().server->Stop());
-    Run({support::Program("halo"), "restore-backup", "--data-dir", store->data_dir(), "--cache-dir",
-         PathOf("cache"), PathOf("backup.db")});
-  } else {
-    RestoreElsewhere();
-  }
-  Start();
-  ASSERT_NO_FATAL_FAILURE(ExpectHold(a()));
-  EXPECT_EQ(a().Post("/api/v1/recovery/confirm", kWhy).At("/confirmed"), "true");
-  EXPECT_TRUE(Serves(a()));
-}
-
 TEST_P(HeldStoreTest, CanBeConfirmedBeforeTheStartButNotBeforeTheRestore) {
   ASSERT_NO_FATAL_FAILURE(BackUpAndKill());
   Must(a().server->Stop());
@@ -155,36 +141,17 @@ TEST_P(HeldStoreTest, ADetachedCopyIsNotHeld) {
 class HeldDirectoryTest : public HeldStoreTest {};
 ON_STORES(HeldDirectoryTest, "Files");
 
-TEST_P(HeldDirectoryTest, ALossWithoutAnySnapshotIsHeldAcrossRestarts) {
+TEST_P(HeldDirectoryTest, AnOlderFileWithoutAMarkIsHeldAcrossRestarts) {
   ASSERT_NO_FATAL_FAILURE(BackUpAndKill());
   Must(a().server->Stop());
+  std::filesystem::copy(store->data_dir() + "/streams", PathOf("streams"));
   PutBack();
+  std::filesystem::copy(PathOf("streams"), store->data_dir() + "/streams");
   std::filesystem::remove_all(store->data_dir() + "/snapshots");
   for (int start = 0; start < 2; ++start) {
     Start();
     ASSERT_NO_FATAL_FAILURE(ExpectHold(a()));
   }
-}
-
-TEST_P(HeldDirectoryTest, ABackupThatReplacesTheEmptyStoreOfANewMachineIsHeld) {
-  ASSERT_NO_FATAL_FAILURE(BackUpAndKill());
-  Must(a().server->Stop());
-  std::filesystem::remove_all(store->data_dir());
-  Start();
-  Must(a().server->Stop());
-  const std::vector<std::string> restore = {support::Program("halo"), "restore-backup",
-                                            "--data-dir", store->data_dir(), PathOf("backup.db")};
-  Run(restore);
-  Start();
-  ASSERT_NO_FATAL_FAILURE(ExpectHold(a()));
-  ASSERT_EQ(a().Post("/api/v1/recovery/confirm", kWhy).status, 200);
-
-  // A backup that replaces its own store needs nobody, even if it lacks nothing.
-  Must(a().server->Stop());
-  BackUp();
-  Run(restore);
-  Start();
-  EXPECT_TRUE(Serves(a()));
 }
 
 TEST_P(HeldDirectoryTest, AWaiverActsOnceAndItsFormerFlagIsRefused) {
@@ -211,30 +178,28 @@ TEST_P(HeldDirectoryTest, AWaiverActsOnceAndItsFormerFlagIsRefused) {
 class HeldDatabaseTest : public HeldStoreTest {};
 ON_STORES(HeldDatabaseTest, "Postgres");
 
-TEST_P(HeldDatabaseTest, TheDefaultSnapshotsOfAReplicaEndTheHoldOfAll) {
+TEST_P(HeldDatabaseTest, TheDefaultSnapshotsOfAReplicaGiveTheirKillsBackButEndNoHold) {
   const std::vector<std::string> machine = {"XDG_STATE_HOME=", "HOME=" + PathOf("home")};
   ASSERT_NO_FATAL_FAILURE(BackUpAndKill(machine));
   RestoreElsewhere();
   Start();
   ASSERT_NO_FATAL_FAILURE(ExpectHold(a()));
-  const Replica old = StartAnother(machine);
-  ASSERT_TRUE(Serves(old));
-  ASSERT_TRUE(Serves(a()));
+  Replica old = StartAnother(machine);
+  ASSERT_NO_FATAL_FAILURE(ExpectHold(old));
+  old.server->Kill();
+  EXPECT_EQ(a().Post("/api/v1/recovery/confirm", kWhy).At("/confirmed"), "true");
   EXPECT_TRUE(IsKilled(a()));
   EXPECT_TRUE(std::filesystem::exists(PathOf("home/.local/state/halo")));
 }
 
-TEST_P(HeldDatabaseTest, ASnapshotThatTheBackupHasOvertakenIsNoMemory) {
-  flags["cache-dir"] = PathOf("stale");
-  Start();
-  Cluster("early");
-  Must(a().server->Stop());
-  flags.erase("cache-dir");
+// It has seen nothing of the store, so it is no witness.
+TEST_P(HeldDatabaseTest, AReplicaOfAnEmptyStoreDoesNotVouchForTheBackupThatFillsIt) {
   ASSERT_NO_FATAL_FAILURE(BackUpAndKill());
   Must(a().server->Stop());
-  RestoreInPlace();
-  flags["cache-dir"] = PathOf("stale");
+  Must(support::Sql(store->owner_url(), "delete from halo_journal"));
   Start();
+  ASSERT_TRUE(Serves(a()));
+  ASSERT_TRUE(RestoreInPlace());
   ExpectHold(a());
 }
 
@@ -245,13 +210,7 @@ TEST_P(HeldDatabaseTest, ARunningReplicaAnswersForARestoreWithOrWithoutALoss) {
     if (!loses) {
       Run({"pg_dump", "-Fc", "-f", PathOf("backup.db"), store->owner_url()});
     }
-    // The restore may deadlock with the running replica, and is then rolled back.
-    ASSERT_TRUE(Eventually([&] {
-      return support::RunToSuccess({.argv = {"pg_restore", "-1", "--clean", "-d",
-                                             store->owner_url(), PathOf("backup.db")}},
-                                   engine::Deadline::Infinite())
-          .ok();
-    }));
+    ASSERT_TRUE(RestoreInPlace());
     const Replica fresh = StartAnother();
     ASSERT_TRUE(Serves(fresh));
     EXPECT_TRUE(IsKilled(fresh));
@@ -279,28 +238,20 @@ TEST_P(HeldDatabaseTest, AStoreOfAnOlderReleaseStartsAsBeforeButItsDumpIsHeld) {
   ExpectHold(a());
 }
 
-TEST_P(HeldDatabaseTest, ARestartAndAFailoverNeedNoConfirmation) {
-  const auto primary = Must(support::PostgresCluster::Start({.settings = {{"fsync", "off"}}}));
-  const auto url = [&primary](const std::string& name) { return primary->Url(name); };
-  // The first store's directory has the policy and the keys.
-  const auto first = std::exchange(store, Must(support::TestStore::OnCluster(*primary, url)));
+// Release 0.5.0 noted its cluster, but not its database.
+TEST_P(HeldDatabaseTest, AnOldDumpIsHeldOnAnotherServer) {
   ASSERT_NO_FATAL_FAILURE(BackUpAndKill());
-  a() = {};
-  Must(primary->Stop(support::StopMode::kImmediate));
-  Must(primary->StartAgain());
+  Must(a().server->Stop());
+  Must(support::Sql(store->owner_url(),
+                    "delete from halo_kv where key like 'recovery/%';"
+                    "delete from halo_epoch where server_start = '-infinity';"
+                    "update halo_epoch set system_identifier = 1;"
+                    "create table halo_heartbeat ();"
+                    "delete from halo_schema_migrations where version >= 8"));
+  Run({support::Program("halo-server"), "migrate", "--database-url-file",
+       Write("owner", store->owner_url())});
   Start();
-  ASSERT_TRUE(Serves(a()));
-  a() = {};
-
-  const auto standby = Must(support::PostgresCluster::StartStandby(*primary, "standby"));
-  const std::string name = Must(support::SqlValue(store->owner_url(), "select current_database()"));
-  Must(primary->Stop(support::StopMode::kImmediate));
-  Must(standby->Promote());
-  Write("url", standby->Url(name));
-  Start();
-  ASSERT_TRUE(Serves(a()));
-  EXPECT_TRUE(IsKilled(a()));
-  a() = {};
+  ExpectHold(a());
 }
 
 TEST(CacheFolderTest, EachProcessGetsItsOwnAndAFreeOneIsTakenAgain) {

@@ -41,8 +41,6 @@ class RestorePlane : public LostPlane {
     if (cluster_ == nullptr) {
       Must(a().server->Stop());
       PutBack(std::to_string(backup));
-      // Without this file the data directory does not notice the loss, like Postgres.
-      std::filesystem::remove(store->data_dir() + "/streams");
       before_start();
       Start();
     } else {

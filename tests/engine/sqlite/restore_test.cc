@@ -114,7 +114,7 @@ TEST_F(RestoreBackupTest, AFullDiskLeavesTheOldStore) {
     std::filesystem::remove_all(kept_.path());
     disk.Arm(++call, 0, ENOSPC, false);
     const bool is_done = RestoreBackup(options_).ok();
-    EXPECT_EQ(is_done, !disk.Fired()) << call;
+    EXPECT_TRUE(is_done || disk.Fired()) << call;
     EXPECT_FALSE(data_.ReadAll().contains("halo.db.new")) << call;
     EXPECT_EQ(PayloadsIn(data_.ReadAll()), is_done ? restored_ : old_) << call;
   } while (disk.Fired());

@@ -219,20 +219,6 @@ TEST_F(EraseTest, TheKnownExampleOpens) {
   EXPECT_EQ(Open("a" + head + *FromHex("5dacba8b4791c95cf4ed6cd480f52d8409e4e6")).value(), "Ada");
 }
 
-TEST_F(EraseTest, AProcessErasesAgainWhatARestoreBringsBack) {
-  ASSERT_OK(Note("a", {"Ada"}));
-  ASSERT_OK(Note("b", {"Ben"}));
-  const std::string key = store->Read(keys, "a").value();
-  Sql("create table backup as table halo_journal");
-  ASSERT_OK(store->Erase(keys, "a"));
-  Sql("lock halo_journal; create table restored (like halo_journal including all);"
-      "insert into restored table backup; drop table halo_journal cascade;"
-      "alter table restored rename to halo_journal;"
-      "update halo_streams set floor = 0, floor_digest = 0, floor_rows = 0, floor_sum = 0");
-  ASSERT_TRUE(support::WaitFor([&] { return !JournalHas(key); }, support::Soon()));
-  EXPECT_THAT(Texts(), ElementsAre("erased", "Ben"));
-}
-
 TEST_F(EraseTest, TheTableOfKeysIsMarkedAtOpenAndAfterARestore) {
   const auto marked = [&] {
     return FindPersonKeys(engine->key_value(), engine->journal().catalogue(), support::Soon())

@@ -18,6 +18,10 @@ def copy(source, target, *flags):
     return ["halo", "store", "copy", *source.flags, to, target.path, *flags]
 
 
+def move(source, target):
+    return copy(source, target, "--move")
+
+
 def store_id(store):
     return output("halo", "store", "id", *store.flags)
 
@@ -61,12 +65,12 @@ class CopyTest(StoreCase):
             time.sleep(0.02)
 
     @contextlib.contextmanager
-    def paused_copy(self, source, target, *flags):
+    def paused_move(self, source, target):
         with subprocess.Popen([programs() / "psql", "-Xq", target.where], text=True,
                               stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as holder:
             print("select pg_advisory_lock(1);", file=holder.stdin, flush=True)
             self.wait_for_locks(target, 1)
-            copying = self.start(*copy(source, target, *flags))
+            copying = self.start(*move(source, target))
             self.wait_for_locks(target, 2)
             yield copying
 
@@ -77,9 +81,9 @@ class CopyTest(StoreCase):
                 output("shop", source.where, text="order 01\n")
                 (source.path / "lock").unlink()  # A backup has none.
                 target = self.hooked_database(AT_COMMIT, WAIT, f"target{kills}")
-                with self.paused_copy(source, target) as copying:
+                with self.paused_move(source, target) as copying:
                     self.assert_fails("in use", "shop", source.where)
-                    self.assert_fails("in use", *copy(source, other))
+                    self.assert_fails("in use", *move(source, other))
                     self.assert_fails("in use", "halo", "store", "reclaim", *source.flags)
                     if kills:
                         copying.kill()
@@ -93,11 +97,11 @@ class CopyTest(StoreCase):
         source = Directory(self.folder / "source")
         output("shop", source.where, text="order 01\n")
         refusing = self.hooked_database(AT_COMMIT, "raise 'refused'", "refusing")
-        self.assert_fails("refused", *copy(source, refusing))
+        self.assert_fails("refused", *move(source, refusing))
         output("shop", source.where, text="order 02\n")
         cutting = self.hooked_database(
             AT_COMMIT, "perform pg_terminate_backend(pg_backend_pid()), pg_sleep(60)")
-        self.assert_fails("halo store reclaim", *copy(source, cutting))
+        self.assert_fails("halo store reclaim", *move(source, cutting))
         self.assert_fails("has moved", "shop", source.where)
         self.assert_fails("has moved", "halo", "doctor", *source.flags)
 
@@ -107,7 +111,7 @@ class CopyTest(StoreCase):
         feed = self.start("halo", "journal", "cat", *source.flags, "--in-order", "--follow",
                           stderr=subprocess.PIPE)
         self.assertIn('"text":"A"', feed.stdout.readline())
-        output(*copy(source, target))
+        output(*move(source, target))
         self.assertIn("has moved", feed.communicate(timeout=60)[1])
         self.assertEqual(feed.returncode, 1)
 
@@ -115,7 +119,7 @@ class CopyTest(StoreCase):
         source = self.empty_stores()[1]
         output("shop", source.where, text="order 01\n")
         target = self.hooked_database(AT_INSERT, WAIT)
-        with self.paused_copy(source, target, "--move") as copying:
+        with self.paused_move(source, target) as copying:
             output("shop", source.where, text="order 02\n")
         self.assertEqual(copying.wait(), 1)
         self.assertEqual(value(target, "select count(*) from halo_journal"), "0")
@@ -125,7 +129,7 @@ class CopyTest(StoreCase):
         output("shop", source.where, text="order 01\n")
         target = self.hooked_database(AT_INSERT, WAIT)
         before = records(source)
-        with self.paused_copy(source, target, "--move") as copying:
+        with self.paused_move(source, target) as copying:
             self.tell(self.start("shop", source.where), "show")
         self.assertEqual((copying.wait(), records(source)), (1, before))
         self.assertEqual(value(target, "select count(*) from halo_journal"), "0")
@@ -139,29 +143,33 @@ class CopyTest(StoreCase):
         output("halo", "restore-backup", "--create", self.folder / "backup.db", *third.flags)
         self.assertTrue(has_barrier(third))
         for source, target in (first, database), (database, fork), (fork, second):
-            output(*copy(source, target))
+            output(*move(source, target))
             self.assertTrue(has_barrier(target), target.where)
 
         third.sql("pragma user_version = 3")  # The importer of 0.7.0 left that.
         lower = Directory(self.folder / "lower")
-        output(*copy(third, lower))
+        output(*move(third, lower))
         self.assertTrue(has_barrier(lower))
         # A program of 0.6.0 has neither the barrier nor this stream.
         lower.sql("pragma user_version = 3")
         lower.sql("delete from halo_streams where name = 'halo-unique-indexes'")
-        output(*copy(lower, last))
+        output(*move(lower, last))
         self.assertFalse(has_barrier(last))
 
     def test_a_compacted_store_moves_to_postgres_and_back(self):
         first, database = self.empty_stores()
         output("shop", first.where, text="fill\n")
         expected = store_id(first), records(first), state(first)
-        self.assertIn("the store has moved", output(*copy(first, database)))
+        self.assertIn("the store has moved", output(*move(first, database)))
         self.assert_fails("halo store reclaim", "shop", first.where)
-        self.assert_fails("has moved the store", *copy(first, Directory(self.folder / "twice")))
+        self.assert_fails("has moved the store", *move(first, Directory(self.folder / "twice")))
         last = Directory(self.folder / "last")
-        output(*copy(database, last, "--move"))
-        output("halo", "store", "reclaim", *first.flags)
+        output(*move(database, last))
+        self.assert_fails("halo store reclaim", "shop", database.where)
+        self.assert_fails("has moved", *copy(database, Directory(self.folder / "fork")))
+        self.assertFalse((self.folder / "fork").exists())
+        for source in first, database:
+            output("halo", "store", "reclaim", *source.flags)
         for store in database, last, first:
             output("halo", "journal", "verify", *store.flags)
             self.assertEqual((store_id(store), records(store), state(store)), expected)
@@ -172,7 +180,7 @@ class CopyTest(StoreCase):
         directory, database = self.empty_stores()
         shop = self.start("shop", database.where)
         self.tell(shop, "fill")
-        self.assert_fails("stop it first", *copy(database, directory, "--move"))
+        self.assert_fails("stop it first", *move(database, directory))
         self.assertFalse(directory.path.exists())
         self.assertIn("a fork", output(*copy(database, directory)))
         self.assertNotEqual(store_id(directory), store_id(database))
@@ -181,12 +189,12 @@ class CopyTest(StoreCase):
     def test_a_failed_copy_leaves_both_ends_as_they_were(self):
         directory, database = self.filled_stores()
         before = database.contents()
-        self.assert_fails("not empty", *copy(directory, database))
+        self.assert_fails("not empty", *move(directory, database))
         self.assertEqual(database.contents(), before)
 
         nowhere, target = self.empty_stores("target")
         self.assert_fails("has no store", *copy(nowhere, target))
         directory.sql("update halo_journal set record = x'00' where stream_id = 103")
-        self.assert_fails("checksum", *copy(directory, target))
+        self.assert_fails("checksum", *move(directory, target))
         self.assertFalse((directory.path / "moved").exists())
         output(*copy(database, target))

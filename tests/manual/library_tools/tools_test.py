@@ -114,6 +114,7 @@ class SoundStoreTest(StoreCase):
         self.assertNotIn("denials", output("halo", "restore-backup", *store.flags, backup))
         self.assertFalse((store.path / "snapshots").exists())
         self.assertEqual(output("shop", store.where, text="show\n"), state)
+        output("halo", "recover", "confirm", "--reason", "a test", "--yes", *store.flags)
         self.assert_sound(store)
 
         other = Directory(self.folder / "other")
