@@ -47,13 +47,11 @@ struct RouteJob {
     Refuse(StoreFailure(request(), why, writes ? std::optional(Outcome::kNone) : std::nullopt));
   }
 
-  // Calls `reader` after the next proven catch-up, with a stamp if the route needs one.
-  void JoinProven(Store& store, engine::Coalescer::Reader reader) const {
-    const auto* proven = std::get_if<ProvenRead>(&route->action);
-    engine::Coalescer& coalescer = store.main().coalescer();
-    proven != nullptr && proven->is_stamped ? coalescer.JoinStamped(std::move(reader))
-                                            : coalescer.JoinProven(std::move(reader));
-  }
+  // These call `reader` after the next catch-up, of the main lane unless one is given. The second
+  // is proven, and has a stamp if the route needs one. While a synchronous standby is away, both
+  // wait for it until the request's deadline, as a write does.
+  void Join(Store& store, engine::Coalescer::Reader reader, Lane* lane = nullptr) const;
+  void JoinProven(Store& store, engine::Coalescer::Reader reader) const;
 };
 
 // Makes a RouteJob, a ReadJob or a WriteJob that has taken no step.

@@ -86,9 +86,13 @@ void ReadRunner::Park(const JobPtr& job) {
     return OnCaughtUp(job, job->lane->Last());
   }
   auto resume = std::bind_front(&ReadRunner::OnCaughtUp, this, job);
-  engine::Coalescer& coalescer = job->lane->coalescer();
-  return job->read() != nullptr ? coalescer.Join(std::move(resume))
-                                : job->JoinProven(context_.store, std::move(resume));
+  if (job->read() == nullptr) {
+    return job->JoinProven(context_.store, std::move(resume));
+  }
+  // The other lists need not wait for a standby, because they can be answered as stale.
+  return job->route->access == Access::kResources
+             ? job->Join(context_.store, std::move(resume), job->lane)
+             : job->lane->coalescer().Join(std::move(resume));
 }
 
 void ReadRunner::OnCaughtUp(const JobPtr& job, const absl::StatusOr<engine::ViewPtr>& view) {

@@ -120,7 +120,7 @@ void WriteRunner::Submit(const JobPtr& job) {
 
 void WriteRunner::CatchUpAndPrepare(const JobPtr& job) {
   job->has_asked_store = true;
-  context_.store.main().coalescer().Join([this, job](const absl::StatusOr<engine::ViewPtr>& view) {
+  job->Join(context_.store, [this, job](const absl::StatusOr<engine::ViewPtr>& view) {
     if (!view.ok()) {
       // Only the store can say that a kind in the path or in the body does not exist.
       const bool is_by_file = job->unconfirmed && job->call.kinds->version == 0 &&

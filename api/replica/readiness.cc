@@ -90,10 +90,21 @@ Readiness::State Readiness::HeartbeatState() const {
 }
 
 void Readiness::CheckReads(const Callback& done) const {
-  for (const State& state : {LifecycleState(), HeartbeatState()}) {
-    if (!state.ready()) {
-      return done(state);
-    }
+  if (const State state = LifecycleState(); !state.ready()) {
+    return done(state);
+  }
+  // While a standby is away, cached reads are answered and the others wait, as on every replica.
+  const engine::Heartbeat& heartbeat = store_.heartbeat();
+  if (store_.runtime().proof().MayAwaitStandby(heartbeat.last_failure()) &&
+      heartbeat.counters().differing == 0) {
+    return store_.main().coalescer().JoinUnproven(
+        [done](const absl::StatusOr<engine::ViewPtr>& view) {
+          const absl::Status whole = view.ok() ? (*view)->Whole() : view.status();
+          done(StateAfterRead(whole.ok() ? view : whole));
+        });
+  }
+  if (const State state = HeartbeatState(); !state.ready()) {
+    return done(state);
   }
   store_.main().coalescer().JoinProven(
       [done](const absl::StatusOr<engine::ViewPtr>& view) { done(StateAfterRead(view)); });

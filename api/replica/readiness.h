@@ -45,7 +45,7 @@ class Readiness {
   };
   State Get() const;
 
-  // Says whether reads and checks work, even if appends do not. It makes a proven read, so `done`
+  // Says whether reads and checks work, even if appends do not. It asks the store, so `done`
   // may run later and on another thread. `done` must not block.
   using Callback = std::function<void(const State&)>;
   void CheckReads(const Callback& done) const;

@@ -36,7 +36,9 @@ void Proof::Acknowledged(const Origin& origin, Duration sent) {
           GUARD("proof.retry-window", clock_.SinceBoot() < waiting.retry_until)) {
         waiting_.push_back(std::move(waiting));
       } else {
-        told.emplace_back(std::move(waiting.asker), status);
+        told.emplace_back(
+            std::move(waiting.asker),
+            is_late && has_standby_ ? WithReason(Reason::kStandbyAway, status) : status);
       }
     }
     if (!waiting_.empty() && on_wanted_) {
@@ -54,10 +56,18 @@ void Proof::Failed(const absl::Status& why) {
     MutexLock lock(mutex_);
     denied.swap(waiting_);
   }
+  const Reason reason = MayAwaitStandby(why) ? Reason::kStandbyAway : ReasonOf(why);
   for (const Waiting& waiting : denied) {
-    waiting.asker(WithReasonOf(
-        why, absl::UnavailableError("the store acknowledged no commit: " + MessageOf(why))));
+    waiting.asker(WithReason(
+        reason, absl::UnavailableError("the store acknowledged no commit: " + MessageOf(why))));
   }
+}
+
+// The first such commits only time out. The backend names the standby after a few seconds.
+bool Proof::MayAwaitStandby(const absl::Status& commit) const {
+  MutexLock lock(mutex_);
+  return has_standby_ && !absl::IsFailedPrecondition(commit) &&
+         (ReasonOf(commit) == Reason::kNone || ReasonOf(commit) == Reason::kStandbyAway);
 }
 
 bool Proof::IsOpposed(Claim claim) const {
@@ -105,6 +115,7 @@ void Proof::AskReplicated(const Origin& origin, Duration seen, Asker asker) {
 
 void Proof::NoteCatchUp(const Origin& origin, bool may_have_standby) {
   MutexLock lock(mutex_);
+  has_standby_ = may_have_standby;
   if (may_have_standby) {
     without_standby_.reset();
   } else {

@@ -58,6 +58,9 @@ class Proof {
   // It needs none if the last catch-up has found that `origin` has no such standby.
   void AskReplicated(const Origin& origin, Duration seen, Asker asker);
   void NoteCatchUp(const Origin& origin, bool may_have_standby);
+  // Whether a synchronous standby that is away can explain how a commit has ended. Those who wait
+  // for such a commit are denied with Reason::kStandbyAway.
+  bool MayAwaitStandby(const absl::Status& commit) const;
 
   // Called when somebody waits for a commit, under a lock: it must not call back. Not called any
   // more once another one was set.
@@ -90,6 +93,7 @@ class Proof {
   std::optional<Origin> origin_ ABSL_GUARDED_BY(mutex_);
   Duration sent_ ABSL_GUARDED_BY(mutex_) = Duration::zero();
   std::optional<Origin> without_standby_ ABSL_GUARDED_BY(mutex_);
+  bool has_standby_ ABSL_GUARDED_BY(mutex_) = false;  // The last catch-up has found one.
   absl::Status objection_ ABSL_GUARDED_BY(mutex_);
   std::vector<Waiting> waiting_ ABSL_GUARDED_BY(mutex_);
 };

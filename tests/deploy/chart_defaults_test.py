@@ -85,6 +85,5 @@ class ChartDefaultsTest(unittest.TestCase):
         def paths(values):
             return sorted(pod["containers"][0]["readinessProbe"]["httpGet"]["path"]
                           for pod in pods_of(render(ALL_PARTS, values)))
-        self.assertEqual(paths({}), ["/readyz", "/readyz"])
-        self.assertEqual(paths({"halo": {"readinessPath": "/readyz/reads"}}),
-                         ["/readyz", "/readyz/reads"])
+        self.assertEqual(paths({}), ["/readyz", "/readyz/reads"])
+        self.assertEqual(paths({"halo": {"readinessPath": "/readyz"}}), ["/readyz", "/readyz"])

@@ -118,6 +118,22 @@ TEST_F(SynchronousStandbyTest, WithoutTheStandbyNothingIsAcknowledgedAndOnlyOldD
   EXPECT_FALSE(killed.contains("behind"));
 }
 
+TEST_F(SynchronousStandbyTest, ReadsWaitForARestartingStandbyAndReplicasStayReachable) {
+  ASSERT_OK_AND_ASSIGN(const Replicas replicas, Replicas::Start(*store_, 1));
+  ASSERT_TRUE(replicas.Kill(0, "kept"));
+  standby_->Kill();
+  ASSERT_TRUE(Becomes([&] { return replicas.Get(0, "/readyz")->status == 503; }));
+  const engine::Thread list("list", [&] { EXPECT_EQ(replicas.Get(0, kClusterList)->status, 200); });
+  const engine::Thread kills("kills", [&] { EXPECT_OK(replicas.Killed(0)); });
+  const double failed = replicas.Metric(0, "halo_heartbeats_failed_total");
+  ASSERT_TRUE(Becomes([&] {
+    EXPECT_EQ(replicas.Get(0, "/readyz/reads")->status, 200);
+    return replicas.Metric(0, "halo_heartbeats_failed_total") >= failed + 3;
+  }));
+  EXPECT_EQ(replicas.Get(0, std::string(kClusterList) + "?freshness=cached")->status, 200);
+  ASSERT_OK(standby_->StartAgain());
+}
+
 TEST_F(SynchronousStandbyTest, AKillThatOnlyThePrimaryHasIsAcknowledgedByNoReplica) {
   ASSERT_NO_FATAL_FAILURE(Serve({"--require-synchronous"}));
   standby_->Kill();

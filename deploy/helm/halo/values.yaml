@@ -75,9 +75,9 @@ halo:
   # openshift or gke adds the defaults that this platform needs.
   platform: ""
 
-  # The server's readiness probe. With /readyz/reads, pods stay in the Service while the store
-  # serves reads but takes no writes.
-  readinessPath: /readyz
+  # The server's readiness probe. Pods stay in the Service while they can answer reads, for example
+  # while a standby restarts. With /readyz, they leave it as soon as the store takes no writes.
+  readinessPath: /readyz/reads
 
   # Looks for outgoing calls that the chart's network policies would block. true refuses such values.
   # auto warns in the notes, because other policies or a proxy may allow the calls.

@@ -30,6 +30,6 @@ halo:
   importHalosData: false
   importHyperFleetData: false
   platform: ""
-  readinessPath: /readyz
+  readinessPath: /readyz/reads
   checkEgress: auto
   runbookBaseURL: ""
