@@ -50,6 +50,7 @@ struct ParkedEvent {
   std::string job;
   std::string stream;
   Checkpoint before;  // A subscription from here begins with the event.
+  // The code, such as UNAVAILABLE. The text could name a person, so only the log has it.
   std::string error;
 };
 

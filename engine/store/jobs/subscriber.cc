@@ -20,7 +20,6 @@ constexpr Duration kSendingTime = std::chrono::seconds(1);
 constexpr Duration kLastCommitTimeout = std::chrono::seconds(1);
 constexpr Duration kLongestIdleWait = std::chrono::hours(1);
 constexpr std::size_t kCheckpointBytes = RowCost(128, 64);
-constexpr std::size_t kParkedErrorBytes = 4096;
 
 // A job has one of these.
 struct EventFunction {
@@ -171,14 +170,16 @@ class Subscriber final : public RetriedWork {
   absl::Status Park(const Page& page) {
     const Record& event = page.events.front();
     const ParkedEvent parked{stored_.job, stored_.NameOfStream(event), page.after.Of(event.stream),
-                             MessageOf(refusals_.last).substr(0, kParkedErrorBytes)};
+                             absl::StatusCodeToString(refusals_.last.code())};
     RETURN_IF_ERROR(Commit(page, [&](ViewReader& state) -> absl::StatusOr<std::size_t> {
       RETURN_IF_ERROR(
           state.Decide([&] { return Changes{options().parked->Append(parked.ToString())}; }));
       return 1;
     }));
     Log(Severity::kWarning, "a job has parked an event",
-        {{"lease", stored_.lease}, {"event", stored_.Describe(event)}, {"why", parked.error}});
+        {{"lease", stored_.lease},
+         {"event", stored_.Describe(event)},
+         {"why", MessageOf(refusals_.last)}});
     refusals_ = {};
     return absl::OkStatus();
   }
