@@ -6,25 +6,51 @@
 #include "engine/store/subscription.h"
 
 namespace engine::inline libhalo {
+namespace {
+
+// A call that waits for a thread. That thread or the call's timer ends it, whichever comes first.
+struct QueuedCall {
+  explicit QueuedCall(Store::Callback<absl::StatusOr<bool>> its_end) : end(std::move(its_end)) {}
+  bool Take() { return !is_taken.exchange(true); }
+
+  Store::Callback<absl::StatusOr<bool>> end;
+  std::atomic<bool> is_taken = false;
+};
+
+absl::Status NoThreadError() {
+  return absl::DeadlineExceededError("other calls have had all threads until the timeout");
+}
+
+}  // namespace
 
 void Store::RunInBackground(std::function<void(Store& store, Duration left)> call,
                             std::optional<Duration> timeout, Callback<absl::Status> done) {
   absl::Status refusal = CheckCallAllowed(AllowedCalls::kReads);
   refusal.Update(CheckTimeout(timeout));
   const auto start = [&, core = core_.get()](Callback<absl::StatusOr<bool>> end) {
-    core->background().Post([core, call = std::move(call), deadline = core->NewDeadline(timeout),
-                             fence = core->callbacks().default_fence(),
-                             end = std::move(end)]() mutable {
+    const auto queued = std::make_shared<QueuedCall>(std::move(end));
+    const Deadline deadline = core->NewDeadline(timeout);
+    const Timers::Key expiry = core->timers().NewKey(deadline);
+    core->timers().Add(expiry, [core, queued] {
+      if (queued->Take()) {
+        queued->end(core->timers().is_stopped() ? StoppedError() : NoThreadError());
+      }
+    });
+    core->background().Post([core, call = std::move(call), deadline, expiry, queued,
+                             fence = core->callbacks().default_fence()]() mutable {
+      if (!queued->Take()) {
+        return;
+      }
+      core->timers().Cancel(expiry);
       const Duration left = deadline.Remaining();
       if (!CheckTimeout(left).ok()) {
-        return end(
-            absl::DeadlineExceededError("other calls have had all threads until the timeout"));
+        return queued->end(NoThreadError());
       }
       // The core waits for its calls when it is destroyed, so this need not keep it alive.
       Store store(std::shared_ptr<StoreCore>(std::shared_ptr<StoreCore>(), core));
       const Callbacks::FenceScope fenced(&core->callbacks(), std::move(fence));
       call(store, left);
-      end(true);
+      queued->end(true);
     });
   };
   core_->callbacks().Run<bool>(

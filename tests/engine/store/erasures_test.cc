@@ -216,5 +216,21 @@ TEST_F(ErasuresTest, AListAndTheCallsThatWaitShareTheirPurges) {
   }));
 }
 
+TEST_F(LibraryTest, ACallThatWaitsForAThreadEndsAtItsTimeout) {
+  Answers purges;
+  Answers history;
+  engine->holds_writes = true;
+  for (int i = 0; i < 8; ++i) {
+    store->PurgeAsync(kLimits, {}, purges.NewCallback());
+  }
+  store->HistoryAsync(kAccounts, "a", {.timeout = std::chrono::milliseconds(50)},
+                      history.NewCallback());
+  EXPECT_TRUE(history.WaitForAll());
+  EXPECT_EQ(history.Count(StatusCode::kDeadlineExceeded), 1);
+  EXPECT_EQ(purges.Count(StatusCode::kOk), 0);
+  engine->holds_writes = false;
+  EXPECT_TRUE(purges.WaitForAll());
+}
+
 }  // namespace
 }  // namespace engine::inline libhalo
