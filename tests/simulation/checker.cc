@@ -231,15 +231,20 @@ void Checker::CheckCompaction(const Node& node) const {
   }
 }
 
-const Node& Checker::NodeOf(const engine::View& view, const std::string& replica) const {
+const Node* Checker::FindNode(const engine::View& view) const {
   const auto found = by_digest_.find(MainLaneDigest(view.streams));
-  if (found == by_digest_.end()) {
+  return found == by_digest_.end() ? nullptr : found->second;
+}
+
+const Node& Checker::NodeOf(const engine::View& view, const std::string& replica) const {
+  const Node* found = FindNode(view);
+  if (found == nullptr) {
     story_->Fail(replica + " serves a state that no history had");
   }
-  if (!report_times_.at(found->second->number).AreShownBy(view)) {
+  if (!report_times_.at(found->number).AreShownBy(view)) {
     story_->Fail("a report or a condition has a wrong time on " + replica);
   }
-  return *found->second;
+  return *found;
 }
 
 bool Checker::Holds(const Fact& denial, const Loss& loss) const {

@@ -36,7 +36,9 @@ class Checker {
   Window OpenWindow() const;
   // Returns whether each state that the database has had since then allows this write of a disk.
   bool WasAlwaysAllowed(const Window& window, const std::string& id, int size) const;
-  // Returns the first node with the state of a main lane's view.
+  // Returns the first node with the state of a main lane's view, or null.
+  const Node* FindNode(const engine::View& view) const;
+  // Works as FindNode, but checks the view, and fails the run if there is no such node.
   const Node& NodeOf(const engine::View& view, const std::string& replica) const;
   // A replica that had served `seen` serves `now`.
   void CheckStep(const std::string& replica, const Node& seen, const Node& now) const;

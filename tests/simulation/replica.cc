@@ -77,7 +77,7 @@ void Replica::Stop() {
   if (std::exchange(run_->has_started, false)) {
     Observe();
     Join(Spawn(run_->process, [this] { run_->server.reset(); }));
-    saved_ = seen_;
+    saved_ = run_->is_held ? saved_ : seen_;
   }
   Kill();
 }
@@ -112,10 +112,11 @@ void Replica::ReadLog(std::string_view line) {
   if (line.find("the verification of a stream failed") != std::string_view::npos) {
     story_.Fail("a sound stream is reported as damaged: " + std::string(line));
   }
-  // What a held replica has read at its start is neither served nor saved.
-  if (line.find("nobody vouches") != std::string_view::npos && run_ != nullptr &&
-      !run_->has_started) {
-    seen_ = saved_;
+  if (run_ != nullptr && line.find("vouches for it, so") != std::string_view::npos) {
+    run_->is_held = line.find("nobody vouches") != std::string_view::npos;
+    ObserveHeld();
+  } else if (line.find("recovered from lost history") != std::string_view::npos) {
+    ObserveHeld();
   }
   story_.totals.checkpoints += line.find("loaded a checkpoint") != std::string_view::npos ? 1 : 0;
   if (line.find(R"("saved a snapshot","lane":"main")") != std::string_view::npos) {
@@ -129,6 +130,21 @@ void Replica::ReadLog(std::string_view line) {
     for (saved_ = seen_; saved_ != nullptr && saved_->tx > tx;) {
       saved_ = saved_->parent;
     }
+  }
+}
+
+// A held replica serves nothing, but its next recovery starts from what this one has left.
+void Replica::ObserveHeld() {
+  if (run_ == nullptr || run_->server == nullptr || !run_->is_held) {
+    return;
+  }
+  int turn = 0;
+  TryLock(turn);
+  const engine::ViewPtr view = run_->server->view();
+  Unlock(turn);
+  if (const Node* node = checker_.FindNode(*view); node != nullptr && seen_ != nullptr) {
+    checker_.CheckStep(name, *seen_, *node);
+    seen_ = node;
   }
 }
 

@@ -48,6 +48,7 @@ class Replica {
     std::unique_ptr<Connection> connection;
     std::unique_ptr<Server> server;
     bool has_started = false;
+    bool is_held = false;  // It saves no snapshot then.
     Duration reached_at = Elapsed();
     engine::ViewPtr observed;
     const Node* served = nullptr;
@@ -56,6 +57,7 @@ class Replica {
   bool CarryMessage();
   void CheckSkippedStreams(const engine::View& view, const Node& node);
   void ReadLog(std::string_view line);
+  void ObserveHeld();
 
   Database& database_;
   const Checker& checker_;
