@@ -127,7 +127,16 @@ export async function LostWritesShowABannerUntilSomebodyHasReviewedThem() {
   rmSync(`${store}-wal`, { force: true });
   cpSync(backup, store);
   await server.start();
-  while ((await fetch(`${server.url}/readyz`)).status !== 200) await setTimeout(20);
+  const becomes = async (pattern) => {
+    const end = Date.now() + 60_000;
+    while (!pattern.test(await (await fetch(`${server.url}/readyz`)).text())) {
+      assert.ok(Date.now() < end, `/readyz never said ${pattern}`);
+      await setTimeout(20);
+    }
+  };
+  await becomes(/nobody vouches/);
+  halo('recover', 'confirm', '--reason=reviewed', '--yes');
+  await becomes(/"status":"ok"/);
 
   const tab = await open(server, null, 'kills');
   await tab.sees('The database has lost writes.', '.say.bad');

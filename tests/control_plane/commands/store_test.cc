@@ -98,6 +98,7 @@ class SavedStateTest : public StoreCommandTest {
 ON_STORES(SavedStateTest, "Files");
 
 TEST_P(SavedStateTest, RepeatsItsDenialsOnlyOnce) {
+  ASSERT_THAT(Halo("recover confirm --reason saved --yes" + named_), StartsWith("0 confirmed"));
   StartAndAwaitReadiness();
   ASSERT_EQ(AskRing(a(), device_.token).status, 401);
   EXPECT_THAT(Halo("kills"), HasSubstr("opus-canary"));
@@ -140,7 +141,7 @@ TEST_P(SavedStateTest, ABackupFromBeforeTheIdBelongsToItsStore) {
   Enroll(kAlice);
   ASSERT_THAT(Halo("store id"), StartsWith("0 "));
   a().server->Kill();
-  EXPECT_THAT(Halo(restore), Prints({"0 verified", "commits its denials again"}));
+  EXPECT_THAT(Halo(restore), Prints({"0 verified", "commits the denials of its snapshots"}));
   EXPECT_THAT(Halo("store detach --yes" + named_), testing::MatchesRegex("0 detached[^\n]*\n"));
   EXPECT_THAT(Halo("store id" + named_), StartsWith("0 "));
 }
