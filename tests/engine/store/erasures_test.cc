@@ -181,8 +181,10 @@ TEST_F(ErasuresTest, AnErasureOutlivesADetourThroughAnOlderBackup) {
 TEST_F(ErasuresTest, NoSnapshotHasAKeySoAnErasureReplacesNone) {
   Add(*store, {"a", "b"});
   const std::string secret = store->Read(keys, "b").value().substr(8);
-  Reopen();
+  store.reset();
   const auto before = Files();
+  ASSERT_FALSE(before.empty());
+  Reopen();
   ASSERT_OK(store->Erase(keys, "a"));
   const auto after = Files();
   for (const auto& [name, bytes] : before) {
