@@ -138,6 +138,7 @@ class RestoreTest(DatabaseCase):
         machine.run('dropdb --force halo; createdb --owner halo_owner halo\n'
                     'psql -v ON_ERROR_STOP=1 "$(cat "$etc/owner-url")" <"$dump"\n'
                     'halo-server migrate --database-url-file "$etc/owner-url" --grant-to halo_app\n'
+                    'halo recover confirm --database-url-file "$etc/database-url" --reason r -y\n'
                     'systemctl start halo', dump=dump)
         self.accept("none")
         machine.run("echo '{kind: Topic, plural: topics}' | halo kinds apply -f - --reason r")
