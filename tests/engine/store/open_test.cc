@@ -7,7 +7,6 @@
 #include "engine/sqlite/restore.h"
 #include "engine/state/history.h"
 #include "engine/store/internals.h"
-#include "tests/engine/history_log.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"
 
@@ -174,16 +173,18 @@ TEST_F(LibraryOpenTest, AReaderKeepsItsStateWhileLaterEventsAreFolded) {
   EXPECT_EQ(store->Read(texts, "a").value(), "first second");
 }
 
-TEST_F(LibraryOpenTest, ReportsARestoreOnce) {
-  support::ExpectErrorLogs();
+TEST_F(LibraryOpenTest, ReportsARestoreUntilItIsConfirmed) {
   auto store = Store::Open(data, {kNotes}).value();
   ASSERT_OK(Commit(*store, {kNotes.Append("kept")}));
   ASSERT_OK(file::Backup(data, data + ".db"));
   ASSERT_OK(Commit(*store, {kNotes.Append("lost")}));
   store.reset();
   ASSERT_OK(file::RestoreBackup({.backup = data + ".db", .dir = data, .keep = data + ".old"}));
-  ASSERT_OK(Store::Open(data, {kNotes}));
-  EXPECT_EQ(LoggedHistoryChanges(), 1U);
+  const auto open = [this] { return Store::Open(data, {kNotes}).value(); };
+  EXPECT_EQ(open()->Health().history.state, HistoryState::kUnknown);
+  EXPECT_EQ(open()->Health().history.state, HistoryState::kUnknown);
+  ASSERT_OK(open()->ConfirmRestore());
+  EXPECT_EQ(open()->Health().history.state, HistoryState::kWhole);
 }
 
 TEST_F(LibraryOpenTest, RefusesAStreamOfAnotherKind) {

@@ -121,6 +121,7 @@ TEST_F(StandbyDeliveryTest, APlacedWriteThatARestartShowsAndAFailoverTakesBackIs
   ASSERT_OK(standby->StartAgain());
   ASSERT_OK(standby->Promote());
   ASSERT_OK(Commit(*writer, ChangesOf(2)));
+  ASSERT_OK(follower->ConfirmRestore());  // It has seen a write that is gone, so its timer waits.
   ExpectDelivered(2);
 }
 
