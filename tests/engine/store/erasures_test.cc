@@ -3,6 +3,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include <absl/strings/str_format.h>
+
 #include "engine/base/bytes.h"
 #include "tests/engine/store/fixture.h"
 #include "tests/support/private_directory.h"
