@@ -55,8 +55,8 @@ struct Pulse {
   std::vector<Replica> replicas;  // Who spoke within kPresenceTime, by name; ourselves included.
 };
 
-// What a database tells of its own past (engine/backend/verdict.h). A store in one process has the
-// defaults.
+// ReadVerdict (engine/backend/verdict.h) uses these facts to tell a restore from a failover. Only
+// Postgres fills them in.
 struct Whereabouts {
   // It names the tables that hold the store. A restart and a failover keep it, and a restored dump
   // or a copy has another.

@@ -37,7 +37,8 @@ void RestoreWatch::RememberSavedLoss(const SnapshotDirectory& directory) {
     return !HasLost(*present, end) || (end.at <= confirmed_at && runtime.history_changes() == 0);
   });
   if (!GUARD("library.saved-loss", ends.empty())) {
-    // Of two files with the same end, the later one in the list has all streams.
+    // A file of key ids and a snapshot can end at the same time. The stable sort leaves the
+    // snapshot last, because only that names all streams.
     std::ranges::stable_sort(ends, {}, &View::at);
     core_.lost_histories().Remember(ends.back());
   }

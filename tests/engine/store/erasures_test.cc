@@ -1,4 +1,4 @@
-// What was erased stays erased, and nobody else loses a key.
+// The store purges an erased key, erases it again after a restore, and keeps all other keys.
 
 #include <filesystem>
 #include <fstream>
