@@ -38,7 +38,8 @@ struct JobOptions {
   // and goes on with the next event. By default it never does.
   int park_after = 0;
   std::optional<EventLog> parked = {};
-  // A job without a checkpoint takes that of the job with this name, which then stops for good.
+  // A job without a checkpoint takes that of the job with this name, which then waits. It takes its
+  // place back once no process has run this one for 20 seconds.
   std::string former_name = {};
 };
 

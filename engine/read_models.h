@@ -2,9 +2,8 @@
 // stream. They lie where it does, change with it, and can be read in a write, which then depends on
 // them. docs/library/read-models.md is their manual.
 //
-// They have no records, so a program can add or remove one at any start. Only a unique index must
-// also be dropped (Store::DropUniqueIndex). Their functions follow the rules of a table's function
-// (engine/table.h). A name is [a-z0-9-]{1,64}, and unique in a store.
+// They have no records, so a program can add or remove one at any start. Their functions follow the
+// rules of a table's function (engine/table.h). A name is [a-z0-9-]{1,64}, and unique in a store.
 
 #pragma once
 
@@ -51,36 +50,53 @@ class Index : public Stream {
   template <class Function>
   Index(const Table<State>& table, std::string name, Function keys_of,
         std::optional<std::uint16_t> version = {})
-      : Index(Define(table, std::move(name), std::move(keys_of), version, false)) {}
+      : Index(Define(table, std::move(name), std::move(keys_of), version)) {}
 
  protected:
   explicit Index(Definition definition) : Stream(std::move(definition)) {}
 
   template <class Function>
   static Definition Define(const Stream& table, std::string name, Function keys_of,
-                           std::optional<std::uint16_t> version, bool is_unique) {
+                           std::optional<std::uint16_t> version) {
     Definition definition = DefineModel(table, std::move(name));
     definition.keys_of_state = [keys_of = std::move(keys_of)](const void* state) {
       return Keys::Of(std::invoke(keys_of, *static_cast<const State*>(state)));
     };
     definition.version = version.value_or(1);
     definition.reuse_across_builds = version.has_value();
-    definition.is_unique = is_unique;
     return definition;
   }
 };
 
-// A write that gives a row a key of another row fails with kAlreadyExists. Store::Open records the
-// index, and a process that lacks it then cannot put rows into the table (Store::DropUniqueIndex).
-// Rows that clash already are all kept, and Store::Health names them.
+struct UniqueOptions {
+  std::optional<std::uint16_t> version = {};  // It works as that of an Index.
+  // The index binds other processes only once Reader::oldest_release has reached this release.
+  // Until then they can give two rows the same key, and none of their writes is refused.
+  std::uint32_t since = 0;
+};
+
+// A write that gives a row a key of another row fails with kAlreadyExists. While a process that
+// declares the index runs, and for 20 seconds more, the puts of other processes into the table fail
+// with kUnavailable. Rows that clash already are all kept, and Store::Health names them.
 template <class State>
 class UniqueIndex : public Index<State> {
  public:
   template <class Function>
   UniqueIndex(const Table<State>& table, std::string name, Function keys_of,
               std::optional<std::uint16_t> version = {})
+      : UniqueIndex(table, std::move(name), std::move(keys_of), UniqueOptions{version}) {}
+  template <class Function>
+  UniqueIndex(const Table<State>& table, std::string name, Function keys_of, UniqueOptions options)
       : Index<State>(
-            Index<State>::Define(table, std::move(name), std::move(keys_of), version, true)) {}
+            Bound(Index<State>::Define(table, std::move(name), std::move(keys_of), options.version),
+                  options.since)) {}
+
+ private:
+  static Stream::Definition Bound(Stream::Definition index, std::uint32_t since) {
+    index.is_unique = true;
+    index.binds_since = since;
+    return index;
+  }
 };
 
 // Private to Halo. It returns a key in the order of the times, or none.

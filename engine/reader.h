@@ -124,6 +124,9 @@ class Reader {
   virtual Checkpoint End(const Stream& stream) const = 0;
   // Returns the time by the store's clock (StoreOptions::clock). It is the same at each call.
   virtual Timestamp now() const = 0;
+  // Returns the oldest StoreOptions::release that may still run, or 0 if any may. Write a new kind
+  // of event only once this has reached the first release that understands it.
+  virtual std::uint32_t oldest_release() const { return 0; }
 
  protected:
   using StateVisitor = std::function<void(std::string_view key, const void* state)>;

@@ -71,13 +71,19 @@ struct StoreOptions {
   // If a table's function refuses a stored record, only the calls that use that record's key, or an
   // index or derived table of that table, fail with kDataLoss. Otherwise all calls do. No snapshot
   // is saved while a key is stopped.
-  bool stops_only_bad_keys = false;
+  bool stops_only_bad_keys = true;
   // A store has one clock, for its records, Reader::now, AsOf::Ago and its retentions. On Postgres
   // that is the database's. Otherwise it is this one, such as a test's, or else the machine's. It
   // must outlive the store.
   const Clock* clock = nullptr;
   // The streams whose rows lie in `snapshot_dir`, and not all in memory (engine/on_disk.h).
   std::shared_ptr<const DiskTables> on_disk = {};
+  // The number of this release of your program, for Reader::oldest_release. Later releases have
+  // higher ones. A program without a number counts as release 0, but is never retired.
+  std::uint32_t release = 0;
+  // A release is retired once only newer ones have run for so long. It cannot open the store then,
+  // and a process of it that still runs fails all calls with kUnavailable.
+  Duration rollback_time = std::chrono::hours(24);
 };
 
 // A point of the past. It includes the writes that were made up to a time, by the store's clock, or
@@ -166,8 +172,8 @@ class Store {
   // `streams` may include indexes and derived tables (engine/read_models.h).
   //
   // Fails as the backend's Open does, with kInvalidArgument for faulty streams or options, and with
-  // kFailedPrecondition if the store has only other streams. Fails with kDataLoss if a stream is
-  // damaged, or holds events and is declared with states, or the reverse.
+  // kFailedPrecondition if the store has only other streams or this release is retired. Fails with
+  // kDataLoss if a stream is damaged, or holds events and is declared with states, or the reverse.
   static absl::StatusOr<std::unique_ptr<Store>> Open(const std::string& where,
                                                      std::vector<Stream> streams,
                                                      const StoreOptions& options = {});
@@ -432,8 +438,8 @@ class Store {
   // only once a person has checked what the lost writes did. It does nothing in a whole store.
   absl::Status ConfirmRestore();
 
-  // Lets processes that do not declare the unique index `name` write to `table` again. Call it in
-  // the release that no longer declares the index; it does nothing if the store has no such index.
+  // Lets processes that do not declare the unique index `name` write to `table`, even while others
+  // declare it. Call it in the release that removes the index. It does nothing without that index.
   absl::Status DropUniqueIndex(const Stream& table, const std::string& name);
 
   // Neither of these asks the database. They block only to name the clashes and refused states of

@@ -89,6 +89,7 @@ class Stream {
     std::function<absl::StatusOr<std::vector<std::string>>(const void*)> keys_of_state = {};
     std::function<absl::StatusOr<std::vector<std::string>>(const Record&)> keys_of_event = {};
     bool is_unique = false;
+    std::uint32_t binds_since = 0;
   };
 
   const Definition& definition() const { return *definition_; }
@@ -219,8 +220,8 @@ struct TableFunction : std::function<absl::StatusOr<State>(Leading..., const Rec
 //
 // The table's function runs on the store's threads, in every process and again at every start. It
 // must depend only on its state and the record's key, payload, position and time. A write tries it
-// first, and is refused if it fails or throws. If it fails on a stored record, the store stops,
-// or with StoreOptions::stops_only_bad_keys that record's key.
+// first, and is refused if it fails or throws. If it fails on a stored record, that record's key
+// stops (StoreOptions::stops_only_bad_keys).
 template <class State>
 class Table : public Stream {
   static_assert(!std::is_convertible_v<State, std::shared_ptr<void>> && !std::is_pointer_v<State> &&

@@ -27,6 +27,8 @@ class Fixture {
   // Commits the changes as one write. It ends the program if the tables refuse them, because the
   // test would mean nothing.
   void Given(const Changes& changes);
+  // Sets what Reader::oldest_release returns, which is 0 at first.
+  void SetOldestRelease(std::uint32_t release);
   // Works as Store::Write, and returns the function's changes once they have committed.
   absl::StatusOr<Changes> When(const Store::Decide& decide);
 

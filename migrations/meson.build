@@ -1,7 +1,8 @@
 # Forward only, one file a change, NNNN_what.sql; embedded into the binaries (engine/postgres).
 released_migrations = files('0001_init.sql', '0002_coordination.sql', '0003_budgets.sql',
                             '0004_shadow.sql', '0005_routines.sql', '0006_upgrades.sql',
-                            '0007_short_turns.sql', '0008_barriers.sql', '0009_readers.sql')
+                            '0007_short_turns.sql', '0008_barriers.sql', '0009_readers.sql',
+                            '0010_releases.sql')
 # They are installed in this order, and halo_readable needs halo_mark.
 current_routines = files(
   'routines/halo_append.sql', 'routines/halo_await_mark.sql', 'routines/halo_catch_up.sql',

@@ -63,6 +63,9 @@ class Engine {
   // writes nothing, if the barrier is raised already or nothing is stored. Blocks, and fails as a
   // write does.
   virtual absl::StatusOr<bool> RaiseBarrier(Deadline /*deadline*/) { return false; }
+  // Does the same to the releases that do not know which of a program's releases are retired. A
+  // restore may lower this barrier again.
+  virtual absl::Status RaiseRetirementBarrier(Deadline /*deadline*/) { return absl::OkStatus(); }
 
   // From now on, once another machine fails to answer within half a second, all calls fail at once.
   // A commit under way then has an unknown outcome. Never blocks. A local backend does nothing.

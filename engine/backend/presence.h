@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <absl/status/statusor.h>
@@ -20,6 +21,8 @@ namespace engine::inline libhalo {
 
 // Whoever was silent for longer is forgotten.
 inline constexpr Duration kPresenceTime = std::chrono::minutes(1);
+// The replica of a command of `halo` has a name that begins with this.
+inline constexpr std::string_view kCommandPrefix = "command.";
 
 // One life of the store's server, and its number: 1 or more, greater for a later life.
 struct Life {
@@ -47,6 +50,8 @@ struct Replica {
   std::string version = {};
   std::string host = {};
   std::vector<std::string> leases = {};
+  // What a program on the library says of itself (engine/store/peers.h), in printable ASCII.
+  std::vector<std::string> declarations = {};
 };
 
 struct Pulse {

@@ -117,6 +117,7 @@ bool Heartbeat::ProveWithoutBeat() {
 void Heartbeat::BeatOnce() {
   const std::vector<FoldedStream> folded = Folded();
   Replica self{options_.replica, {}, folded, options_.version};
+  self.declarations = options_.declarations;
   if (options_.roster != nullptr) {
     options_.roster->Describe(self);
   }

@@ -36,6 +36,7 @@ struct HeartbeatOptions {
   std::string replica = {};
   Roster* roster = nullptr;  // Optional; must outlive the heartbeat.
   std::string version = {};  // The program's release.
+  std::vector<std::string> declarations = {};
 };
 
 // Has a thread of its own, which blocks on the store. Thread-safe; no call blocks, except for

@@ -3,9 +3,21 @@
 #include <algorithm>
 #include <utility>
 
+#include "engine/base/guard.h"
 #include "engine/leader/elector.h"
 
 namespace engine::inline libhalo {
+namespace {
+
+Duration SteadyTimeUntil(const Roster::Heard& next, const Roster::Heard& last) {
+  const Duration gap = next.at - last.at;
+  const std::chrono::microseconds by_store(next.pulse.now.micros - last.pulse.now.micros);
+  const bool is_steady =
+      next.pulse.life == last.pulse.life && gap <= next.patience && by_store <= next.patience;
+  return GUARD("roster.steady", is_steady) ? last.steady_for + gap : Duration();
+}
+
+}  // namespace
 
 std::vector<Roster::Member> Roster::Heard::Members() const {
   std::vector<Member> members;
@@ -33,10 +45,23 @@ void Roster::AddTerm(const std::shared_ptr<const Term>& term) {
   terms_.push_back(term);
 }
 
+Roster::Announcement Roster::Announce(std::string word) {
+  auto announcement = std::make_shared<const std::string>(std::move(word));
+  const MutexLock lock(mutex_);
+  std::erase_if(words_, [](const auto& old) { return old.expired(); });
+  words_.push_back(announcement);
+  return announcement;
+}
+
 void Roster::Describe(Replica& self) const {
   std::vector<std::weak_ptr<const Term>> terms;
   {
     MutexLock lock(mutex_);
+    for (const auto& weak : words_) {
+      if (const Announcement word = weak.lock()) {
+        self.declarations.push_back(*word);
+      }
+    }
     if (host_.empty()) {
       return;
     }
@@ -51,6 +76,9 @@ void Roster::Describe(Replica& self) const {
 }
 
 void Roster::SetHeard(Heard heard) {
+  if (const auto last = this->heard()) {
+    heard.steady_for = SteadyTimeUntil(heard, *last);
+  }
   auto shared = std::make_shared<const Heard>(std::move(heard));
   MutexLock lock(mutex_);
   heard_.swap(shared);

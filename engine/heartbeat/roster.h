@@ -1,6 +1,4 @@
-// Roster: which replica runs where and holds which leases, as told in heartbeats.
-//
-// This is for people to read: no decision rests on it.
+// Roster: which replica runs where, holds which leases and declares what, as told in heartbeats.
 
 #pragma once
 
@@ -33,17 +31,24 @@ class Roster {
     Duration at = {};  // When the pulse arrived, on the boot clock.
     // A replica that was silent for longer is not live.
     Duration patience = {};
+    // For so long, this replica's heartbeats have been acknowledged without a gap, by one
+    // incarnation and without a jump of its clock. Only in that time does another's silence count.
+    Duration steady_for = {};
 
     std::vector<Member> Members() const;
   };
 
-  // Heartbeats tell nothing until this is called.
+  // Heartbeats name no host and no leases until this is called.
   void SetHost(std::string host);
   // Heartbeats name the term's lease for as long as the term is valid.
   void AddTerm(const std::shared_ptr<const Term>& term);
-  // Fills in the host and the leases.
+  // Heartbeats have the word among their declarations for as long as the result lives.
+  using Announcement = std::shared_ptr<const std::string>;
+  [[nodiscard]] Announcement Announce(std::string word);
+  // Fills in the host and the leases, and adds the announced words.
   void Describe(Replica& self) const;
 
+  // It fills in `steady_for`.
   void SetHeard(Heard heard);
   // Null before the first acknowledged heartbeat.
   std::shared_ptr<const Heard> heard() const;
@@ -52,6 +57,7 @@ class Roster {
   mutable Mutex mutex_;
   std::string host_ ABSL_GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<const Term>> terms_ ABSL_GUARDED_BY(mutex_);
+  std::vector<Announcement::weak_type> words_ ABSL_GUARDED_BY(mutex_);
   std::shared_ptr<const Heard> heard_ ABSL_GUARDED_BY(mutex_);
 };
 

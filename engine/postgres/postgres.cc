@@ -22,6 +22,7 @@
 #include "engine/postgres/journal/leases.h"
 #include "engine/postgres/journal/listener.h"
 #include "engine/postgres/journal/notifier.h"
+#include "engine/postgres/journal/barrier.h"
 #include "engine/postgres/journal/presence.h"
 #include "engine/postgres/pool/incarnation.h"
 #include "engine/postgres/pool/pool.h"
@@ -124,6 +125,10 @@ class PostgresEngine final : public Engine {
 
   absl::StatusOr<bool> RaiseBarrier(Deadline deadline) override {
     return presence_.KeepBarrierRaised(deadline.EarlierOf(Deadline::After(request_timeout_)));
+  }
+
+  absl::Status RaiseRetirementBarrier(Deadline deadline) override {
+    return presence_.RaiseBarrier(kRetirementSchema, deadline).status();
   }
 
   // Fails as AdmitServer does.

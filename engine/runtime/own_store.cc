@@ -9,8 +9,12 @@
 
 namespace engine::inline libhalo {
 
-OwnStore::OwnStore(const LineageFormat& lineage, std::string expected_id)
-    : lineage_(lineage), is_expected_(!expected_id.empty()), id_(std::move(expected_id)) {}
+OwnStore::OwnStore(const LineageFormat& lineage, std::string expected_id,
+                   Follower::StoreCheck check)
+    : lineage_(lineage),
+      is_expected_(!expected_id.empty()),
+      check_(std::move(check)),
+      id_(std::move(expected_id)) {}
 
 // A directory of 0.6.0 has the id only in its snapshots.
 void OwnStore::UseSnapshots(const Snapshots& snapshots) {
@@ -68,7 +72,7 @@ absl::Status OwnStore::Judge(const View& view) {
   }
   if (GUARD("library.expect-store", id == id_)) {
     SaveId();
-    return absl::OkStatus();
+    return check_(view);
   }
   const char* step = is_expected_ ? "change expect_store and "
                      : directory_ ? "close the store, empty its snapshot_dir and "

@@ -14,8 +14,9 @@ namespace engine::inline libhalo {
 // Thread-safe.
 class OwnStore : public std::enable_shared_from_this<OwnStore> {
  public:
-  // Unless `expected_id` is empty, it decides which store is the own one.
-  OwnStore(const LineageFormat& lineage, std::string expected_id);
+  // Unless `expected_id` is empty, it decides which store is the own one. `check` can refuse the
+  // own store for a reason of the caller's.
+  OwnStore(const LineageFormat& lineage, std::string expected_id, Follower::StoreCheck check);
 
   // Takes the id from the snapshots' directory, and saves it there once a view has confirmed it.
   void UseSnapshots(const Snapshots& snapshots);
@@ -31,6 +32,7 @@ class OwnStore : public std::enable_shared_from_this<OwnStore> {
 
   const LineageFormat lineage_;
   const bool is_expected_;
+  const Follower::StoreCheck check_;
   mutable Mutex mutex_;
   std::string id_ ABSL_GUARDED_BY(mutex_);  // It is empty until the process has seen one.
   std::shared_ptr<const SnapshotDirectory> directory_ ABSL_GUARDED_BY(mutex_);

@@ -55,13 +55,10 @@ class FileEngine final : public Engine {
 
   // This process has the directory's lock, so no older release is running on it.
   absl::StatusOr<bool> RaiseBarrier(Deadline deadline) override {
-    bool is_new = false;
-    const auto raise = [&is_new](sqlite::Connection& writer) -> absl::Status {
-      ASSIGN_OR_RETURN(is_new, sqlite::RaiseFormat(writer, sqlite::kBarrierFormat));
-      return absl::OkStatus();
-    };
-    RETURN_IF_ERROR(database_.Write(raise, deadline));
-    return is_new;
+    return RaiseFormatTo(sqlite::kBarrierFormat, deadline);
+  }
+  absl::Status RaiseRetirementBarrier(Deadline deadline) override {
+    return RaiseFormatTo(sqlite::kRetirementFormat, deadline).status();
   }
 
   absl::StatusOr<std::uint64_t> ClearFreeSpace(std::uint64_t done, Deadline deadline) override {
@@ -86,6 +83,16 @@ class FileEngine final : public Engine {
   }
 
  private:
+  absl::StatusOr<bool> RaiseFormatTo(int format, Deadline deadline) {
+    bool is_new = false;
+    const auto raise = [&](sqlite::Connection& writer) -> absl::Status {
+      ASSIGN_OR_RETURN(is_new, sqlite::RaiseFormat(writer, format));
+      return absl::OkStatus();
+    };
+    RETURN_IF_ERROR(database_.Write(raise, deadline));
+    return is_new;
+  }
+
   // A mark that lags detects less and loses nothing.
   void Mark(std::span<const StreamTail> tails) const {
     if (files_.mark.get() >= 0) {

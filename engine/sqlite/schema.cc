@@ -76,7 +76,7 @@ absl::StatusOr<bool> RaiseFormat(Connection& connection, int format) {
 absl::Status CheckFormat(Connection& connection) {
   ASSIGN_OR_RETURN(const std::int64_t application, connection.Number("pragma application_id"));
   ASSIGN_OR_RETURN(const std::int64_t format, connection.Number("pragma user_version"));
-  const bool is_known = format >= kOldestFormat && format <= kBarrierFormat;
+  const bool is_known = format >= kOldestFormat && format <= kRetirementFormat;
   if (GUARD("sqlite.format", application == kApplicationId && is_known)) {
     return absl::OkStatus();
   }
@@ -85,7 +85,7 @@ absl::Status CheckFormat(Connection& connection) {
           ? absl::StrFormat("%s is not a Halo store: its application id is %d, not %d",
                             connection.path(), application, kApplicationId)
           : absl::StrFormat("%s is of format %d; this program reads formats %d to %d",
-                            connection.path(), format, kOldestFormat, kBarrierFormat));
+                            connection.path(), format, kOldestFormat, kRetirementFormat));
 }
 
 absl::Status CheckPages(Connection& connection) {

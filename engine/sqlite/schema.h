@@ -9,7 +9,8 @@ namespace engine::sqlite::inline libhalo {
 // The formats have the same tables. Each keeps out the releases that do not know its number.
 inline constexpr int kOldestFormat = 2;  // An open for writing raises it.
 inline constexpr int kCurrentFormat = 3;
-inline constexpr int kBarrierFormat = 4;  // Engine::RaiseBarrier has been called.
+inline constexpr int kBarrierFormat = 4;     // Engine::RaiseBarrier has been called.
+inline constexpr int kRetirementFormat = 5;  // So has Engine::RaiseRetirementBarrier.
 
 // Opens a transaction on an empty file and creates the tables. The caller commits and syncs.
 absl::Status BeginNewStore(Connection& connection);

@@ -12,6 +12,7 @@
 #include "engine/sqlite/catalogue.h"
 #include "engine/sqlite/load.h"
 #include "engine/store/own_streams.h"
+#include "engine/tables/release_table.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -31,6 +32,14 @@ absl::Status CheckSameProgram(const Catalogue& stored, const Catalogue& wanted) 
       absl::StrFormat("the store has none of these streams, so it may be another program's; its "
                       "stream %d is \"%s\"",
                       Raw(stored.front().id), stored.front().name));
+}
+
+// Every process follows the row of the releases, if the store has one.
+Catalogue WithStoredReleases(Catalogue wanted, const Catalogue& stored) {
+  if (HasReleaseStream(stored) && !HasReleaseStream(wanted)) {
+    wanted.push_back(ReleaseTable().definition().spec);
+  }
+  return wanted;
 }
 
 // A mistyped address must fail, and not become the name of a new, empty directory.
@@ -72,10 +81,10 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenBackendAt(const std::string& where,
   }
   if (!IsPostgresAddress(where)) {
     // If this fails, the store is new, or Open reports the cause.
-    if (const auto stored = file::ReadCatalogue(where); stored.ok()) {
-      RETURN_IF_ERROR(CheckSameProgram(*stored, catalogue));
-    }
-    return file::Open(catalogue, {.dir = where, .clock = options.clock});
+    const Catalogue stored = file::ReadCatalogue(where).value_or(Catalogue());
+    RETURN_IF_ERROR(CheckSameProgram(stored, catalogue));
+    return file::Open(WithStoredReleases(catalogue, stored),
+                      {.dir = where, .clock = options.clock});
   }
   ASSIGN_OR_RETURN(const postgres::Options database, PostgresOptionsOf(where, options));
   ASSIGN_OR_RETURN(const Catalogue stored, postgres::ReadCatalogue(database));
@@ -83,7 +92,7 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenBackendAt(const std::string& where,
   if (options.migrate) {
     RETURN_IF_ERROR(postgres::Migrate(database).status());
   }
-  return postgres::Open(catalogue, database);
+  return postgres::Open(WithStoredReleases(catalogue, stored), database);
 }
 
 absl::StatusOr<std::unique_ptr<Loader>> BeginLoadAt(const std::string& where,

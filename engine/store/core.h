@@ -13,10 +13,12 @@
 #include "engine/store/erasures.h"
 #include "engine/store/jobs/job_list.h"
 #include "engine/store/lost_writes.h"
+#include "engine/store/releases.h"
 #include "engine/store/repairer.h"
 #include "engine/store/restore_watch.h"
 #include "engine/store/timers.h"
 #include "engine/store/turns.h"
+#include "engine/store/unique_index_writes.h"
 #include "engine/tables/declarations.h"
 
 namespace engine::inline libhalo {
@@ -54,6 +56,9 @@ class StoreCore {
   Erasures& erasures() { return erasures_; }
   LostHistories& lost_histories() { return lost_histories_; }
   RestoreWatch& restore_watch() { return *restore_watch_; }
+  ReleaseKeeper& releases() { return releases_; }
+  UniqueIndexKeeper& unique_indexes() { return unique_indexes_; }
+  Repairer& repairer() { return *repairer_; }
   JobList& jobs() { return jobs_; }
   Deadline NewDeadline(std::optional<Duration> timeout = {}) const {
     return Deadline::After(timeout.value_or(options_.timeout));
@@ -85,6 +90,8 @@ class StoreCore {
   LeaseCalls lease_calls_;
   Workers background_;
   Erasures erasures_{*this};
+  ReleaseKeeper releases_{*this};
+  UniqueIndexKeeper unique_indexes_{*this};
   LostHistories lost_histories_;
   Turns replays_;
   RecentRows recent_rows_;

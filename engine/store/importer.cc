@@ -297,6 +297,7 @@ absl::StatusOr<std::unique_ptr<Importer>> Importer::Open(const std::string& wher
       Declarations declared,
       DeclareWithOwnTables(std::move(streams),
                            {.snapshot_dir = options.on_disk == nullptr ? "" : options.snapshot_dir,
+                            .stops_only_bad_keys = false,
                             .on_disk = options.on_disk}));
   ASSIGN_OR_RETURN(auto target,
                    BeginLoadAt(where, CatalogueWithOwnLogs(declared),

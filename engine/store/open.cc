@@ -13,7 +13,6 @@
 #include "engine/store/internals.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/padding.h"
-#include "engine/store/unique_index_writes.h"
 #include "engine/tables/disk/locked_folder.h"
 
 namespace engine::inline libhalo {
@@ -21,6 +20,7 @@ namespace {
 
 constexpr std::size_t kLargestMaxCalls = 1'000'000;
 constexpr Duration kFirstHeartbeatTimeout = std::chrono::seconds(2);
+constexpr Duration kLongestRollbackTime = std::chrono::years(100);
 constexpr Duration kImportEndTimeout = std::chrono::seconds(30);
 
 absl::Status CheckStoreOptions(const StoreOptions& options) {
@@ -28,6 +28,9 @@ absl::Status CheckStoreOptions(const StoreOptions& options) {
                                     {"lease_ttl", options.lease_ttl},
                                     {"compaction_interval", options.compaction_interval}}) {
     RETURN_IF_ERROR(CheckTimeout(value, name));
+  }
+  if (options.rollback_time < Duration::zero() || options.rollback_time > kLongestRollbackTime) {
+    return absl::InvalidArgumentError("rollback_time must be 0 to 100 years");
   }
   if (options.max_calls == 0 || options.max_calls > kLargestMaxCalls) {
     return absl::InvalidArgumentError("max_calls must be 1 to 1000000");
@@ -79,12 +82,17 @@ absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& o
   if (adjust_options != nullptr) {
     adjust_options(streams, options);
   }
-  ASSIGN_OR_RETURN(Declarations declared, DeclareWithOwnTables(std::move(streams), options));
+  ASSIGN_OR_RETURN(Declarations declared, DeclareWithOwnTables(streams, options));
   RETURN_IF_ERROR(CheckStoreOptions(options));
   // The store's threads use OpenSSL, and may still run while the process exits.
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   const Catalogue catalogue = CatalogueWithOwnLogs(declared);
   ASSIGN_OR_RETURN(const std::shared_ptr<Engine> engine, open(catalogue));
+  // A tool has no number, but can make the same decisions as the program.
+  if (HasReleaseStream(engine->journal().catalogue()) && !HasReleaseStream(catalogue)) {
+    streams.push_back(ReleaseTable());
+    ASSIGN_OR_RETURN(declared, DeclareWithOwnTables(std::move(streams), options));
+  }
   // Without that directory, the process would not know its store, and no purge would reach it.
   if (!options.snapshot_dir.empty()) {
     RETURN_IF_ERROR(SnapshotDirectory::Open(options.snapshot_dir).status());
@@ -96,7 +104,6 @@ absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& o
   Runtime& runtime = core->runtime();
   runtime.roster().SetHost(ProcessName());
   runtime.clock().Confirm(options.confirmed_time);
-  RETURN_IF_ERROR(RecordUniqueIndexes(*core, /*includes_dropped=*/true));
   if (Snapshots* snapshots = runtime.snapshots()) {
     RETURN_IF_ERROR(snapshots->RemoveUnused());
     // Snapshots of 0.7.0 have the keys of persons, and no erasure would reach them.
@@ -109,6 +116,8 @@ absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& o
   const Retentions retentions = DefaultRetentions(catalogue);
   ASSIGN_OR_RETURN(const ImportEnd imported,
                    ImportEnd::Read(engine->key_value(), Deadline::After(kImportEndTimeout)));
+  RETURN_IF_ERROR(core->releases().Join(imported.at));
+  RETURN_IF_ERROR(core->unique_indexes().Join());
   Compaction& compaction =
       runtime.StartMaintenance({.retentions = retentions,
                                 .named = NamedRetentions(core->streams()),
@@ -120,6 +129,7 @@ absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& o
                                 .after_run = std::bind_front(FinishCompaction, std::ref(*core)),
                                 .expects_same_clock = options.clock == nullptr});
   RETURN_IF_ERROR(compaction.RecordRetentions());
+  core->repairer().NoteOpened();
   return std::unique_ptr<Store>(new Store(std::move(core)));
 }
 

@@ -3,6 +3,7 @@
 #include "engine/backend/row_damage.h"
 #include "engine/base/checksum.h"
 #include "engine/base/guard.h"
+#include "engine/tables/release_table.h"
 #include "engine/tables/unique_indexes.h"
 
 namespace engine::inline libhalo {
@@ -87,7 +88,15 @@ const StateTable<Checkpoint>& CheckpointTable() {
 
 absl::StatusOr<Declarations> DeclareWithOwnTables(std::vector<Stream> streams,
                                                   const StoreOptions& options) {
-  return Declarations::Make(std::move(streams), options, {CheckpointTable(), UniqueIndexTable()});
+  std::vector<Stream> own = {CheckpointTable(), UniqueIndexTable()};
+  if (options.release != 0) {
+    own.push_back(ReleaseTable());
+  }
+  return Declarations::Make(std::move(streams), options, own);
+}
+
+bool HasReleaseStream(const Catalogue& catalogue) {
+  return std::ranges::count(catalogue, kReleaseStream, &StreamSpec::id) > 0;
 }
 
 Catalogue CatalogueWithOwnLogs(const Declarations& declared) {

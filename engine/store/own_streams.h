@@ -1,5 +1,6 @@
 // Store::Open adds four streams to the embedder's: the audit, subscribers' checkpoints, the
-// lineage, and the record of unique indexes (engine/tables/unique_indexes.h).
+// lineage, and the record of unique indexes (engine/tables/unique_indexes.h). A program with a
+// release's number gets a fifth (engine/tables/release_table.h).
 
 #pragma once
 
@@ -22,6 +23,7 @@ void AddAuditLog(RuntimeSetup& setup);
 absl::StatusOr<Declarations> DeclareWithOwnTables(std::vector<Stream> streams,
                                                   const StoreOptions& options);
 Catalogue CatalogueWithOwnLogs(const Declarations& declared);
+bool HasReleaseStream(const Catalogue& catalogue);
 
 // Returns the tables of PersonKeys, which the store marks before it writes a key.
 std::vector<StreamId> PersonKeysIn(const Declarations& declared);

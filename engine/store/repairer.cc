@@ -9,7 +9,6 @@
 #include "engine/store/own_streams.h"
 #include "engine/tables/disk/folder_status.h"
 #include "engine/tables/table_image.h"
-#include "engine/tables/unique_indexes.h"
 #include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
@@ -25,22 +24,16 @@ Repairer::Repairer(StoreCore& core)
     : core_(core),
       runtime_(core.runtime()),
       streams_(core.streams()),
-      history_at_start_(runtime_.history_changes()),
       ticker_("store-repair", kRepairInterval, [this] {
         RebuildAfterLocalFaults();
         core_.erasures().Look();
         core_.restore_watch().Look();
         RemovePurgedSnapshots();
-        RestoreUniqueIndexes();
+        if (is_open_) {
+          core_.releases().Look().IgnoreError();
+          core_.unique_indexes().Look().IgnoreError();
+        }
       }) {}
-
-// Open records them at first, once it has raised the barrier.
-void Repairer::RestoreUniqueIndexes() {
-  if (runtime_.history_changes() != history_at_start_ &&
-      CheckHealthy(*runtime_.main().Last()).ok()) {
-    RecordUniqueIndexes(core_, /*includes_dropped=*/false).IgnoreError();
-  }
-}
 
 void Repairer::RebuildAfterLocalFaults() {
   const ViewPtr view = runtime_.main().Last();

@@ -1,6 +1,6 @@
 // Repairer has a table rebuilt that has stopped because memory ran out or its local disk failed. It
-// removes the snapshots that still have what a purge or compaction has removed. After a restore, it
-// records the unique indexes again. Its thread also runs the looks of Erasures and RestoreWatch.
+// removes the snapshots that still have what a purge or compaction has removed. Its thread also
+// runs the looks of Erasures, RestoreWatch, ReleaseKeeper and UniqueIndexKeeper.
 
 #pragma once
 
@@ -17,6 +17,9 @@ class Repairer {
   // `core` must have started its runtime, and must outlive the object.
   explicit Repairer(StoreCore& core);
 
+  // Open calls this at its end. Only from then on does the process act for its release.
+  void NoteOpened() { is_open_ = true; }
+
  private:
   // After a restore, a transaction can have the number of a lost one. Its time tells them apart.
   using Moment = std::pair<Tx, Timestamp>;
@@ -24,12 +27,11 @@ class Repairer {
   void RebuildAfterLocalFaults();
   absl::Status ReadFloors();
   void RemovePurgedSnapshots();
-  void RestoreUniqueIndexes();
 
   StoreCore& core_;
   Runtime& runtime_;
   const std::vector<Stream>& streams_;
-  const std::uint64_t history_at_start_;
+  std::atomic<bool> is_open_ = false;
   Moment purged_;                        // No snapshot is older than this.
   Moment compacted_;                     // The newest floor lies here.
   std::uint64_t history_of_floors_ = 0;  // The runtime's history_changes() when they were read.

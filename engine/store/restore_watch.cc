@@ -102,6 +102,11 @@ HistoryHealth RestoreWatch::Health() const {
   return {verdict.state(), DescribeHistory(verdict.state(), verdict.witness, StoreUser::kProgram)};
 }
 
+std::optional<Timestamp> RestoreWatch::WholeSince() const {
+  return Health().state == HistoryState::kWhole ? std::optional(vouching_.verdict().confirmed_at)
+                                                : std::nullopt;
+}
+
 absl::Status RestoreWatch::CheckJobMayRun(bool fires_timers) const {
   const HistoryHealth health = Health();
   const bool is_held = GUARD_AGAINST("library.jobs-wait", health.state == HistoryState::kUnknown) ||

@@ -21,8 +21,10 @@ class RestoreWatch {
   // Works as Store::ConfirmRestore.
   absl::Status Confirm();
 
-  // These two never block. They count a loss of this process before the store has recorded it.
+  // These three never block. They count a loss of this process before the store has recorded it.
   HistoryHealth Health() const;
+  // Returns the time of the last confirmation, or nothing unless the store is whole.
+  std::optional<Timestamp> WholeSince() const;
   // Fails with kFailedPrecondition while such a job must wait.
   absl::Status CheckJobMayRun(bool fires_timers) const;
 

@@ -66,6 +66,7 @@ RuntimeSetup StoreCore::MakeSetup() {
   if (options_.clock != nullptr) {
     setup.options.local_clock = options_.clock;
   }
+  setup.options.heartbeat.declarations = WordsOfProcess(declared_, options_.release);
   setup.options.snapshots.dir = options_.snapshot_dir;
   setup.options.checkpoints = {.enabled = options_.use_checkpoints, .lease = "halo/checkpoint"};
   const std::uint64_t build = options_.snapshot_dir.empty() ? 0 : BuildId();
@@ -85,7 +86,8 @@ RuntimeSetup StoreCore::MakeSetup() {
   setup.lineage.format.stream = kOwnLineageStream;
   setup.main.push_back(MakeLineageProjection(setup.lineage.format));
   AddAuditLog(setup);
-  const auto own = std::make_shared<OwnStore>(setup.lineage.format, options_.expect_store);
+  const auto own = std::make_shared<OwnStore>(setup.lineage.format, options_.expect_store,
+                                              std::bind_front(CheckNotRetired, options_.release));
   setup.before_replay = [own](Follower& /*main*/, Follower& /*audit*/, const Snapshots* snapshots) {
     if (snapshots != nullptr) {
       own->UseSnapshots(*snapshots);

@@ -6,6 +6,7 @@
 #include "engine/base/logging.h"
 #include "engine/store/core.h"
 #include "engine/store/internals.h"
+#include "engine/tables/release_table.h"
 
 namespace engine::test::inline libhalo {
 namespace {
@@ -18,6 +19,7 @@ void EndUnlessOk(const char* what, const absl::Status& status) {
 }
 
 std::unique_ptr<Store> OpenInMemoryOrEnd(std::vector<Stream> streams, const Clock& clock) {
+  streams.push_back(ReleaseTable());
   auto store = Store::Open(":memory:", std::move(streams), {.clock = &clock});
   EndUnlessOk("the fixture's store could not be opened", store.status());
   return *std::move(store);
@@ -50,6 +52,10 @@ Timestamp Fixture::now() const {
 void Fixture::Given(const Changes& changes) {
   EndUnlessOk("the given changes were refused",
               When([&changes](const Reader& /*state*/) { return changes; }).status());
+}
+
+void Fixture::SetOldestRelease(std::uint32_t release) {
+  Given({ChangeOfReleases({.oldest = release, .candidate = release, .newest = release})});
 }
 
 absl::StatusOr<Changes> Fixture::When(const Store::Decide& decide) {

@@ -83,7 +83,14 @@ class WriteCall final : public Call {
     }
     ViewReader state(core_.declared(), context);
     health_ = CheckHealthy(context.view);
+    // The view may be old. This read lets the write commit only if no retirement has come since.
+    if (GUARD_AGAINST("releases.write-reads-row", core_.options().release != 0)) {
+      state.oldest_release();
+    }
     refusal_ = health_.ok() ? steps_.decide(state, result) : health_;
+    for (const TableSpec* table : state.barred_tables()) {
+      core_.unique_indexes().NoteRefusal(*table);
+    }
     // A failed read of the local disk is no refusal, so the write waits for the repair.
     if (GUARD_AGAINST("disk.no-refusal", IsDiskFault(refusal_))) {
       health_ = refusal_;

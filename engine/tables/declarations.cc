@@ -10,6 +10,7 @@
 #include "engine/base/checksum.h"
 #include "engine/base/guard.h"
 #include "engine/tables/disk/disk_tables.h"
+#include "engine/tables/release_table.h"
 #include "engine/tables/reserved.h"
 
 namespace engine::inline libhalo {
@@ -40,7 +41,7 @@ const char* FaultOfSource(const Stream::Definition& model, const std::vector<Str
 const char* FaultOf(const Stream::Definition& stream, const std::vector<Stream>& declared,
                     const StoreOptions& options) {
   const StreamSpec& spec = stream.spec;
-  if (&stream == &Store::MetadataLog().definition()) {
+  if (&stream == &Store::MetadataLog().definition() || &stream == &ReleaseTable().definition()) {
     return nullptr;
   }
   if (spec.id == StreamId::kInvalid || Raw(spec.id) >= kFirstOwnStream) {

@@ -45,6 +45,8 @@ void AddRead(const Place& place, std::string_view fact, bool is_prefix, Dependen
   on.read_facts.insert(names_key ? HashOfFact(place, fact) : HashOfModel(place));
 }
 
+}  // namespace
+
 // Facts name a read model by its place among all declarations, and another build may compute them
 // in another way, whatever the versions say.
 std::uint64_t HashOfDeclarations(const Declarations& declared) {
@@ -60,8 +62,6 @@ std::uint64_t HashOfDeclarations(const Declarations& declared) {
   const std::uint64_t build = BuildId();
   return HashOfFunctions(numbers + std::to_string(build), all, build);
 }
-
-}  // namespace
 
 Describe DescribeTables(const Declarations& declared, StreamId lineage) {
   return [&declared, lineage, hash = HashOfDeclarations(declared)](

@@ -1,6 +1,7 @@
 # Typed tables and their indexes. They are compiled in the unit of store/.
 tables_sources = files('declarations.cc', 'dependencies.cc', 'index_builder.cc', 'index_tree.cc',
-  'layer.cc', 'metadata_log.cc', 'rows_builder.cc', 'sealing_keys.cc', 'seen_keys.cc',
+  'layer.cc', 'metadata_log.cc', 'release_table.cc', 'rows_builder.cc', 'sealing_keys.cc',
+  'seen_keys.cc',
   'table_image.cc', 'table_projection.cc', 'table_row.cc', 'unique_indexes.cc', 'user_code.cc',
   'view_reader.cc', 'view_reader_changes.cc',
   'disk/disk_keys.cc', 'disk/disk_projection.cc', 'disk/disk_store.cc', 'disk/disk_values.cc',

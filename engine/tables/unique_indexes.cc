@@ -10,6 +10,8 @@
 namespace engine::inline libhalo {
 namespace {
 
+constexpr char kLacksIndexMark[] = "halo/lacks-index";
+
 UniqueIndexes ParseIndexes(std::string_view text) {
   UniqueIndexes indexes;
   std::istringstream words{std::string(text)};
@@ -35,11 +37,17 @@ bool DeclaresUnique(const TableSpec& table, const std::string& name) {
   });
 }
 
-Changes AddIndexes(const TableSpec& table, const UniqueIndexes* recorded, bool includes_dropped) {
+Changes AddIndexes(const TableSpec& table, const Reader& state, bool includes_dropped) {
+  const UniqueIndexes* recorded = state.Find(UniqueIndexTable(), table.stream.name());
+  const auto is_missing = [&](const std::string& name) {
+    return recorded == nullptr || !recorded->contains(name) ||
+           (includes_dropped && !recorded->at(name));
+  };
   UniqueIndexes added;
   for (const Stream& index : table.indexes) {
-    if (index.definition().is_unique && (recorded == nullptr || !recorded->contains(index.name()) ||
-                                         (includes_dropped && !recorded->at(index.name())))) {
+    const std::uint32_t since = index.definition().binds_since;
+    if (index.definition().is_unique && is_missing(index.name()) &&
+        GUARD("library.unique-since", since == 0 || since <= state.oldest_release())) {
       added[index.name()] = true;
     }
   }
@@ -59,20 +67,34 @@ const StateTable<UniqueIndexes>& UniqueIndexTable() {
   return *table;
 }
 
-// An older release may still run after the drop of its index, and must not bring that back.
-Decision KeepUniqueIndexes(const TableSpec& table, const Reader& state) {
-  const UniqueIndexes* recorded = state.Find(UniqueIndexTable(), table.stream.name());
-  if (recorded != nullptr) {
+std::vector<std::string> UndeclaredIndexes(const TableSpec& table, const Reader& state) {
+  std::vector<std::string> names;
+  if (const UniqueIndexes* recorded = state.Find(UniqueIndexTable(), table.stream.name())) {
     for (const auto& [name, is_in_force] : *recorded) {
-      if (GUARD_AGAINST("library.declares-unique", is_in_force && !DeclaresUnique(table, name))) {
-        return absl::FailedPreconditionError(absl::StrFormat(
-            "%s has the unique index %s, which this program lacks; give it to Store::Open, or end "
-            "it with Store::DropUniqueIndex",
-            table.stream.name(), name));
+      if (is_in_force && !DeclaresUnique(table, name)) {
+        names.push_back(name);
       }
     }
   }
-  return AddIndexes(table, recorded, false);
+  return names;
+}
+
+// An older release may still run after the drop of its index, and must not bring that back.
+Decision KeepUniqueIndexes(const TableSpec& table, const Reader& state) {
+  const std::vector<std::string> undeclared = UndeclaredIndexes(table, state);
+  if (GUARD("library.declares-unique", undeclared.empty())) {
+    return AddIndexes(table, state, false);
+  }
+  absl::Status refusal = absl::UnavailableError(absl::StrFormat(
+      "%s has the unique index %s, which this program lacks; try again, because the index ends 20 "
+      "seconds after the last process that declares it",
+      table.stream.name(), undeclared.front()));
+  refusal.SetPayload(kLacksIndexMark, absl::Cord());
+  return refusal;
+}
+
+bool LacksUniqueIndex(const absl::Status& status) {
+  return status.GetPayload(kLacksIndexMark).has_value();
 }
 
 }  // namespace engine::inline libhalo

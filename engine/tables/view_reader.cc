@@ -1,6 +1,7 @@
 #include "engine/tables/view_reader.h"
 
 #include "engine/base/guard.h"
+#include "engine/tables/release_table.h"
 #include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
@@ -62,6 +63,10 @@ Timestamp ViewReader::now() const {
     context_->footprint.NeedPlace(Pin::kTime);
   }
   return now_ ? *now_ : now_.emplace(clock_());
+}
+
+std::uint32_t ViewReader::oldest_release() const {
+  return view_.Find(kReleaseStream) == nullptr ? 0 : Get(ReleaseTable(), kReleasesKey).oldest;
 }
 
 const Place* ViewReader::Locate(const Stream& declared) const {
@@ -237,6 +242,22 @@ void ViewReader::VisitRange(const Stream& of, IndexKey index_key, const Range& r
       !complete.ok() || range.limit == 0) {
     return error_.Update(complete);
   }
+  VisitRows(*place, layer, index_key, range, visit);
+}
+
+void ViewReader::VisitKnownEntries(const Stream& index, IndexKey index_key, const Range& range,
+                                   RowVisitor visit) const {
+  if (const absl::Status& failure = TableImage::In(view_, index).failure; !failure.ok()) {
+    return error_.Update(failure);
+  }
+  const Place& place = *declared_.Locate(index).value();
+  TrackPrefix(place, index_key, range.prefix);
+  std::optional<Layer> changes;
+  VisitRows(place, LayerOf(place, range.prefix, changes), index_key, range, visit);
+}
+
+void ViewReader::VisitRows(const Place& place, const Layer& layer, IndexKey index_key,
+                           const Range& range, RowVisitor visit) const {
   std::size_t left = range.limit;
   const auto visit_row = [&](std::string_view key, const TableRow& row) {
     if (!row.fault.ok()) {
@@ -254,12 +275,12 @@ void ViewReader::VisitRange(const Stream& of, IndexKey index_key, const Range& r
       error_.Update(row.status());
       return row.ok() && visit_row(found.index_key, **row);
     }
-    const TableRow* row = Keep(RowsPlaceOf(*place), found.key, *found.load);
+    const TableRow* row = Keep(RowsPlaceOf(place), found.key, *found.load);
     return row != nullptr &&
-           visit_row(found.index_key.empty() ? "" : OwnIndexKey(*row, place->slot, found.index_key),
+           visit_row(found.index_key.empty() ? "" : OwnIndexKey(*row, place.slot, found.index_key),
                      *row);
   };
-  error_.Update(layer.Walk(TablePart::Of(*place), index_key, range, visit_any));
+  error_.Update(layer.Walk(TablePart::Of(place), index_key, range, visit_any));
 }
 
 std::size_t ViewReader::CountRange(const Stream& of, IndexKey index_key,

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 
 #include <absl/container/flat_hash_map.h>
 
@@ -25,8 +26,12 @@ class ViewReader final : public Reader {
   std::uint64_t Version(const Stream& table, std::string_view key) const override;
   Checkpoint End(const Stream& stream) const override;
   Timestamp now() const override;
+  std::uint32_t oldest_release() const override;
   void VisitRange(const Stream& of, IndexKey index_key, const Range& range,
                   RowVisitor visit) const override;
+  // Works as VisitRange on an index, but leaves out the stopped rows, which could belong anywhere.
+  void VisitKnownEntries(const Stream& index, IndexKey index_key, const Range& range,
+                         RowVisitor visit) const;
 
   const View& view() const { return view_; }
   // An accessor cannot fail, so it notes its error here and returns nothing.
@@ -43,6 +48,8 @@ class ViewReader final : public Reader {
   // Adds a tombstone of an unused key that begins with `key`. REQUIRES: this is a write.
   void AddPadding(const Stream& table, std::string key);
   std::size_t bytes() const { return bytes_; }
+  // The tables into which a put was refused, because this process lacks a unique index of theirs.
+  const std::set<const TableSpec*>& barred_tables() const { return barred_tables_; }
   std::vector<RecordDraft> TakeRecords() { return std::move(records_); }
 
  private:
@@ -74,6 +81,8 @@ class ViewReader final : public Reader {
   // prefix are put into `changes`, and the result is that layer.
   const Layer& LayerOf(const Place& place, std::string_view prefix,
                        std::optional<Layer>& changes) const;
+  void VisitRows(const Place& place, const Layer& layer, IndexKey index_key, const Range& range,
+                 RowVisitor visit) const;
   // Returns the place itself, or the table of an index.
   const Place& RowsPlaceOf(const Place& place) const;
   // Fails if the index has refused a row's state, because that row could belong anywhere.
@@ -106,6 +115,7 @@ class ViewReader final : public Reader {
   std::vector<RecordDraft> records_;
   std::map<StreamId, std::uint64_t> counts_;  // Of `records_`.
   std::size_t bytes_ = 0;
+  std::set<const TableSpec*> barred_tables_;
 };
 
 // Fails with kInvalidArgument if the change does not fit its stream or the limits.

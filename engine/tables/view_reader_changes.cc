@@ -143,8 +143,12 @@ absl::Status ViewReader::Add(Change change, Trial& trial) {
   }
   const Place& place = *declared_.Locate(stream).value();
   if (!change.key.empty() && !change.removes && std::exchange(trial.last_put, &place) != &place) {
-    ASSIGN_OR_RETURN(Changes indexes, KeepUniqueIndexes(*place.table, *this));
-    for (Change& record : indexes) {
+    Decision indexes = KeepUniqueIndexes(*place.table, *this);
+    if (!indexes.ok()) {
+      barred_tables_.insert(place.table.get());
+      return indexes.status();
+    }
+    for (Change& record : *indexes) {
       RETURN_IF_ERROR(Add(std::move(record), trial));
     }
   }

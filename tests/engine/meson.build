@@ -34,6 +34,13 @@ library_snapshots_test = executable('library_snapshots_test', snapshots_cases,
 test('library_snapshots', library_snapshots_test, protocol: 'gtest',
   suite: ['postgres', 'library'], timeout: 300)
 
+# Its tests mostly wait for heartbeats, so several run at once.
+releases_test = executable('releases_test', releases_cases,
+  override_options: unoptimised,
+  dependencies: [engine_support_dep, postgres_support_dep, store_dep])
+test('releases', releases_test, protocol: 'gtest', suite: ['postgres', 'library'], timeout: 300,
+  env: {'HALO_TEST_SHARDS': '3'})
+
 # These two run again with their event tables on a fake disk (tables/disk/all_on_disk.cc).
 foreach name, program : {'store': store_test, 'read_models': read_models_test}
   test(name + '_on_disk', program, protocol: 'gtest', suite: ['postgres', 'library'], timeout: 300,

@@ -11,9 +11,9 @@
 
 namespace engine::postgres::inline libhalo {
 
-absl::StatusOr<bool> RaiseBarrierOn(const Source& source, const Result& applied) {
-  const auto is_raised = [](const AppliedMigration& migration) {
-    return migration.version == kBarrierSchema && migration.min_binary_schema >= kBarrierSchema;
+absl::StatusOr<bool> RaiseBarrierOn(const Source& source, const Result& applied, int schema) {
+  const auto is_raised = [schema](const AppliedMigration& migration) {
+    return migration.version == schema && migration.min_binary_schema >= schema;
   };
   if (std::ranges::any_of(AppliedIn(applied), is_raised)) {
     return false;
@@ -25,7 +25,7 @@ absl::StatusOr<bool> RaiseBarrierOn(const Source& source, const Result& applied)
   const Statement raise{
       "", absl::StrFormat(
               "update halo_schema_migrations set min_binary_schema = %1$d where version = %1$d",
-              kBarrierSchema)};
+              schema)};
   steps.push_back({raise, {}});
   RETURN_IF_ERROR(WritePresent(source, std::move(steps), source.deadline.Remaining()).status());
   return true;

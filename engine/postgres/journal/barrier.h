@@ -11,11 +11,12 @@
 
 namespace engine::postgres::inline libhalo {
 
-// The row of this migration holds the barrier, in its min_binary_schema.
+// The rows of these migrations hold the two barriers, in their min_binary_schema.
 inline constexpr int kBarrierSchema = 8;
+inline constexpr int kRetirementSchema = 10;
 
 // Returns false if `applied`, the result of Statements::applied, shows the barrier raised already.
 // Fails as a write does.
-absl::StatusOr<bool> RaiseBarrierOn(const Source& source, const Result& applied);
+absl::StatusOr<bool> RaiseBarrierOn(const Source& source, const Result& applied, int schema);
 
 }  // namespace engine::postgres::inline libhalo

@@ -103,7 +103,8 @@ absl::StatusOr<Pulse> PostgresPresence::Exchange(const Replica& self, Deadline d
   const Result& applied = written.results[kApplied];
   RETURN_IF_ERROR(CheckApplied(EmbeddedMigrations(), AppliedIn(applied)));
   if (GUARD_AGAINST("postgres.barrier-again", keeps_barrier_)) {
-    RETURN_IF_ERROR(RaiseBarrierOn({*lease, statements_, lives_, deadline}, applied).status());
+    const Source source{*lease, statements_, lives_, deadline};
+    RETURN_IF_ERROR(RaiseBarrierOn(source, applied, kBarrierSchema).status());
   }
   Pulse pulse;
   pulse.life = written.life;
@@ -143,11 +144,15 @@ absl::StatusOr<Whereabouts> PostgresPresence::ReadWhereabouts(Deadline deadline)
   return Whereabouts{std::string(row.Bytes(0, 0)), row.Int32(0, 1), row.Bool(0, 2)};
 }
 
-absl::StatusOr<bool> PostgresPresence::KeepBarrierRaised(Deadline deadline) {
+absl::StatusOr<bool> PostgresPresence::RaiseBarrier(int schema, Deadline deadline) {
   ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kWrite, deadline));
   const Source source{*lease, statements_, lives_, deadline};
   ASSIGN_OR_RETURN(const Result applied, AskPresent(source, {statements_.applied, {}}));
-  ASSIGN_OR_RETURN(const bool is_new, RaiseBarrierOn(source, applied));
+  return RaiseBarrierOn(source, applied, schema);
+}
+
+absl::StatusOr<bool> PostgresPresence::KeepBarrierRaised(Deadline deadline) {
+  ASSIGN_OR_RETURN(const bool is_new, RaiseBarrier(kBarrierSchema, deadline));
   keeps_barrier_ = true;
   return is_new;
 }

@@ -30,6 +30,8 @@ class PostgresPresence final : public Presence {
   absl::StatusOr<Origin> CommitEmpty(Deadline deadline) override;
   absl::StatusOr<Whereabouts> ReadWhereabouts(Deadline deadline) override;
 
+  // Raises the barrier in the row of that migration, as RaiseBarrierOn does.
+  absl::StatusOr<bool> RaiseBarrier(int schema, Deadline deadline);
   // Works as Engine::RaiseBarrier. Each later beat raises the barrier again if it finds it lowered.
   absl::StatusOr<bool> KeepBarrierRaised(Deadline deadline);
 

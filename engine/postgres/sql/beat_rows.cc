@@ -20,13 +20,14 @@ enum BeatColumn {
   kBeatVersion,
   kBeatHost,
   kBeatLeases,
+  kBeatDeclarations,
 };
 
 const Statement& kWriteBeatSql = *new Statement{"halo_write_beat", R"sql(insert into halo_beats
   (at, replica, streams, positions, fold_versions, state_digests, history_digests, version, host,
-  leases, ordinal)
+  leases, declarations, ordinal)
 values (clock_timestamp(), $1::text, $2::int4[], $3::int8[], $4::int4[], $5::int8[],
-  $6::int8[], $7::text, $8::text, $9::text[], $10::int8)
+  $6::int8[], $7::text, $8::text, $9::text[], $10::text[], $11::int8)
 returning at, transaction_timestamp())sql"};
 
 // The newest heartbeat has swept what was a minute older than itself, so this one begins $1
@@ -45,7 +46,7 @@ constexpr Duration kSweptRange = 2 * kPresenceTime;
 
 const Statement& kReadBeatsSql = *new Statement{"halo_read_beats", R"sql(select clock_timestamp(),
   replica, at, streams, positions, fold_versions, state_digests, history_digests, version, host,
-  leases
+  leases, declarations
 from halo_beats where ctid = any(array(
   select distinct on (replica) ctid from halo_beats
   where at between statement_timestamp() - interval '1 minute'
@@ -56,6 +57,19 @@ from halo_beats where ctid = any(array(
 std::string AsPrintableAscii(std::string text) {
   std::ranges::replace_if(text, [](char c) { return c < ' ' || c > '~'; }, '?');
   return text;
+}
+
+ArrayParam ArrayOfTexts(const std::vector<std::string>& texts) {
+  ArrayParam array(kTextOid, texts.size());
+  for (const std::string& text : texts) {
+    array.AddBytes(text);
+  }
+  return array;
+}
+
+std::vector<std::string> TextsAt(const Result& rows, int row, BeatColumn column) {
+  const std::vector<std::string_view> texts = rows.Elements(row, column);
+  return {texts.begin(), texts.end()};
 }
 
 std::vector<FoldedStream> FoldedStreamsAt(const Result& rows, int row) {
@@ -95,15 +109,12 @@ Step WriteBeat(const Replica& self) {
     states.AddInt64(static_cast<std::int64_t>(stream.state_digest));
     histories.AddInt64(Signed(Raw(stream.history)));
   }
-  ArrayParam leases(kTextOid, self.leases.size());
-  for (const std::string& lease : self.leases) {
-    leases.AddBytes(lease);
-  }
   Params params;
   params.Text(self.name).Array(std::move(streams));
   params.Array(std::move(positions)).Array(std::move(folds)).Array(std::move(states));
   params.Array(std::move(histories)).Text(AsPrintableAscii(self.version));
-  params.Text(AsPrintableAscii(self.host)).Array(std::move(leases));
+  params.Text(AsPrintableAscii(self.host)).Array(ArrayOfTexts(self.leases));
+  params.Array(ArrayOfTexts(self.declarations));
   params.Int64(SystemClock().SinceBoot().count());
   return {kWriteBeatSql, std::move(params)};
 }
@@ -115,13 +126,13 @@ Step ReadBeats() {
 void AddToPulse(const Result& rows, Pulse& pulse) {
   for (int row = 0; row < rows.rows(); ++row) {
     pulse.now = rows.Time(row, kBeatClock);
-    const std::vector<std::string_view> leases = rows.Elements(row, kBeatLeases);
     pulse.replicas.push_back({.name = std::string(rows.Bytes(row, kBeatReplica)),
                               .at = rows.Time(row, kBeatAt),
                               .streams = FoldedStreamsAt(rows, row),
                               .version = std::string(rows.Bytes(row, kBeatVersion)),
                               .host = std::string(rows.Bytes(row, kBeatHost)),
-                              .leases = {leases.begin(), leases.end()}});
+                              .leases = TextsAt(rows, row, kBeatLeases),
+                              .declarations = TextsAt(rows, row, kBeatDeclarations)});
   }
   std::ranges::sort(pulse.replicas, {}, &Replica::name);
 }

@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::size_t kDueRowsOfWrite = 100;
 constexpr Duration kLongestDueWait = kJobErrorLifetime / 4;  // A shared error expires.
+constexpr Duration kHandOverInterval = std::chrono::seconds(30);
 constexpr std::uint64_t kSignOfTime = std::uint64_t{1} << 63;
 
 struct DueRow {
@@ -31,8 +32,12 @@ Timestamp TimeOfDueKey(std::string_view key) {
 
 class DueRows final : public RetriedWork {
  public:
-  DueRows(StoreCore& core, Stream index, Store::DecideDue decide, const JobOptions& options)
-      : RetriedWork(core, options), index_(std::move(index)), decide_(std::move(decide)) {}
+  DueRows(StoreCore& core, const std::string& lease, Stream index, Store::DecideDue decide,
+          const JobOptions& options)
+      : RetriedWork(core, options),
+        index_(std::move(index)),
+        decide_(std::move(decide)),
+        word_(core.runtime().roster().Announce(WordOfJob(lease))) {}
 
   bool fires_timers() const override { return true; }
 
@@ -46,12 +51,33 @@ class DueRows final : public RetriedWork {
   using Failures = std::vector<std::pair<DueRow, absl::Status>>;
 
   absl::Status status() const override {
-    return failed_.empty() ? absl::OkStatus() : failed_.begin()->second.why;
+    return failed_.empty() ? stopped_row_ : failed_.begin()->second.why;
+  }
+
+  bool GivesUpLease() override {
+    if (GUARD_AGAINST("library.timers-hand-over", IsAnotherBuildBetter())) {
+      next_hand_over_ = Deadline::After(kHandOverInterval);
+      return true;
+    }
+    return false;
+  }
+
+  // Another build may have the index or the function that this one lacks.
+  bool IsAnotherBuildBetter() const {
+    if (!is_stuck_ || !next_hand_over_.HasPassed()) {
+      return false;
+    }
+    const std::optional<Peers> peers = Peers::Of(core().runtime().roster());
+    return peers && peers->IsSaidByAnotherBuild(*word_);
   }
 
   absl::StatusOr<JobWait> Attempt(const View& view, Term& term) override {
     const ViewReader seen(core().declared(), view);
     std::erase_if(failed_, [&](const auto& row) { return StateOf(seen, row.first) == nullptr; });
+    stopped_row_ = TableImage::In(view, index_).CheckNoneStopped();
+    is_stuck_ = !stopped_row_.ok() || std::ranges::any_of(failed_, [](const auto& row) {
+      return row.second.pace.should_hand_over();
+    });
     const Timestamp now = core().Now();
     std::vector<DueRow> due;
     Timestamp next = now + kLongestDueWait;
@@ -66,7 +92,9 @@ class DueRows final : public RetriedWork {
       }
       return due.size() < kDueRowsOfWrite;
     };
-    seen.VisitRange(index_, {}, {.forgets_rows = true}, take);
+    // Each decision reads its own row, so a stopped row holds up no other. Neither does a row whose
+    // state the index has refused, which has the empty key.
+    seen.VisitKnownEntries(index_, {}, {.from = "0", .forgets_rows = true}, take);
     RETURN_IF_ERROR(seen.error());
     // Failed rows get writes of their own, and only while no other row is due.
     const Deadline retry = due.empty() ? ChooseRetries(due) : Deadline::Infinite();
@@ -76,7 +104,8 @@ class DueRows final : public RetriedWork {
       return JobWait();
     }
     const auto has_work = [this, next, end = view.Find(index_.id())->digest](const View& later) {
-      return later.Find(index_.id())->digest != end || core().Now() >= next;
+      return later.Find(index_.id())->digest != end || core().Now() >= next ||
+             IsAnotherBuildBetter();
     };
     // A test's clock may stand still just before a row's time.
     const bool is_real =
@@ -103,11 +132,12 @@ class DueRows final : public RetriedWork {
   // Returns null unless the row still has that time.
   const void* StateOf(const ViewReader& state, const DueRow& row) const {
     const void* found = nullptr;
-    state.VisitRange(index_, row.time, {.from = row.key, .limit = 1},
-                     [&](std::string_view /*time*/, std::string_view key, const void* of_key) {
-                       found = key == row.key ? of_key : nullptr;
-                       return false;
-                     });
+    state.VisitKnownEntries(
+        index_, row.time, {.from = row.key, .limit = 1},
+        [&](std::string_view /*time*/, std::string_view key, const void* of_key) {
+          found = key == row.key ? of_key : nullptr;
+          return false;
+        });
     return found;
   }
 
@@ -163,7 +193,12 @@ class DueRows final : public RetriedWork {
 
   const Stream index_;
   const Store::DecideDue decide_;
+  const Roster::Announcement word_;
   std::map<DueRow, FailedRow> failed_;
+  absl::Status stopped_row_;  // This build cannot tell when that row is due.
+  // A row is stopped, or has failed five times. No attempt runs while a wait reads these two.
+  bool is_stuck_ = false;
+  Deadline next_hand_over_ = Deadline::After({});
 };
 
 }  // namespace
@@ -185,7 +220,8 @@ absl::StatusOr<std::unique_ptr<Job>> Store::RunForDueRows(const std::string& nam
   }
   ASSIGN_OR_RETURN(const JobList::Claim claim, core_->jobs().ClaimNames({lease}));
   return std::make_unique<LeasedJob>(
-      core_, claim, lease, std::make_unique<DueRows>(*core_, index, std::move(decide), options));
+      core_, claim, lease,
+      std::make_unique<DueRows>(*core_, lease, index, std::move(decide), options));
 }
 
 }  // namespace engine::inline libhalo

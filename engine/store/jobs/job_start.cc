@@ -16,14 +16,13 @@ namespace engine::inline libhalo {
 
 absl::StatusOr<JobStart> JobStart::Make(StoreCore& core, const StoredCheckpoint& stored,
                                         const JobOptions& options) {
-  JobStart start(core, stored, options.starts_at_end);
+  JobStart start(core, stored, options);
   if (options.former_name == stored.job) {
     return absl::InvalidArgumentError("a job's former_name must differ from its name");
   }
   if (!options.former_name.empty()) {
     ASSIGN_OR_RETURN(start.former_, CheckpointOfJob(core, options.former_name, stored.streams));
   }
-  start.LookAtFormerJob();
   if (options.starts_at_end) {
     RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
     RETURN_IF_ERROR(start.StartAtEnd());
@@ -32,21 +31,6 @@ absl::StatusOr<JobStart> JobStart::Make(StoreCore& core, const StoredCheckpoint&
     core.jobs().NoteStarted(key);
   }
   return start;
-}
-
-// A new store has no former job either, so an unknown name cannot be refused.
-void JobStart::LookAtFormerJob() {
-  const ViewPtr view = core_->runtime().main().Last();
-  const ViewReader seen(core_->declared(), *view);
-  for (const Stream& stream : former_ ? stored_.streams : std::vector<Stream>()) {
-    const Checkpoint* own = seen.Find(CheckpointTable(), stored_.KeyOf(stream));
-    may_take_back_ = may_take_back_ || IsMarkOfRenaming(own);
-    if (own == nullptr && seen.End(stream) != Checkpoint() &&
-        seen.Find(CheckpointTable(), former_->KeyOf(stream)) == nullptr) {
-      Log(Severity::kWarning, "no job with that former_name has a checkpoint",
-          {{"job", stored_.job}, {"former_name", former_->job}, {"stream", stream.name()}});
-    }
-  }
 }
 
 absl::Status JobStart::StartAtEnd() {
@@ -64,7 +48,7 @@ absl::Status JobStart::StartAtEnd() {
                    ImportEnd::Read(core_->runtime().engine().key_value(), core_->NewDeadline()));
   const auto begin = [&](ViewReader& state) {
     skips_through_ = state.view().at;
-    RETURN_IF_ERROR(state.Decide([&] { return TakeOver(state); }));
+    RETURN_IF_ERROR(state.Decide([&] { return renaming_.TakePlace(state); }));
     return stored_.PutUnlessSet(state, [&](const Stream& one) {
       return unhandled.contains(one.id()) ? imported.streams.Of(one.id()) : state.End(one);
     });
@@ -72,42 +56,17 @@ absl::Status JobStart::StartAtEnd() {
   return CommitWrite(*core_, begin, {}).status();
 }
 
-// The mark that is left behind stops the former job, also in a release that still runs it.
-Changes JobStart::TakeOver(const Reader& state) const {
-  Changes changes;
-  for (const Stream& stream : former_ ? stored_.streams : std::vector<Stream>()) {
-    const Checkpoint* own = state.Find(CheckpointTable(), stored_.KeyOf(stream));
-    const Checkpoint* former = state.Find(CheckpointTable(), former_->KeyOf(stream));
-    if ((own != nullptr && !(may_take_back_ && IsMarkOfRenaming(own))) ||
-        IsMarkOfRenaming(former)) {
-      continue;
-    }
-    if (former != nullptr) {
-      changes.push_back(CheckpointTable().Put(stored_.KeyOf(stream), former->ToString()));
-    }
-    changes.push_back(CheckpointTable().Put(former_->KeyOf(stream), MarkOfRenaming().ToString()));
-  }
-  return changes;
-}
-
 absl::StatusOr<bool> JobStart::Prepare(const View& view, const Term& term) {
   const WriteOptions fenced = {.fence = term.fence(), .timeout = kJobWriteTimeout};
   const ViewReader seen(core_->declared(), view);
-  if (!GUARD("library.takes-former-place", TakeOver(seen).empty())) {
+  if (!GUARD("library.takes-former-place", renaming_.TakePlace(seen).empty())) {
     const auto move = [&](ViewReader& state) {
-      return state.Decide([&] { return TakeOver(state); });
+      return state.Decide([&] { return renaming_.TakePlace(state); });
     };
     RETURN_IF_ERROR(CommitWrite(*core_, move, fenced).status());
     return true;
   }
-  for (const std::string& key : stored_.Keys()) {
-    if (IsMarkOfRenaming(seen.Find(CheckpointTable(), key))) {
-      return absl::FailedPreconditionError(
-          "a job with another name has taken over; to go back, restart with that one as "
-          "former_name");
-    }
-  }
-  may_take_back_ = false;
+  RETURN_IF_ERROR(renaming_.CheckHasPlace(seen));
   if (stored_.IsSet(seen)) {
     return false;
   }

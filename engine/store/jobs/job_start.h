@@ -4,7 +4,7 @@
 
 #pragma once
 
-#include "engine/store/jobs/stored_checkpoint.h"
+#include "engine/store/jobs/renaming.h"
 
 namespace engine::inline libhalo {
 
@@ -16,17 +16,17 @@ class JobStart {
                                        const JobOptions& options);
 
   void BeginTerm() { has_marked_ = false; }
-  // Returns true if it has written, so that the view is outdated. Fails with kFailedPrecondition if
-  // another name has taken the job over.
+  // Returns true if it has written, so that the view is outdated. Fails with kFailedPrecondition
+  // while another name has the job's place.
   absl::StatusOr<bool> Prepare(const View& view, const Term& term);
 
  private:
-  JobStart(StoreCore& core, StoredCheckpoint stored, bool starts_at_end)
-      : core_(&core), stored_(std::move(stored)), starts_at_end_(starts_at_end) {}
+  JobStart(StoreCore& core, const StoredCheckpoint& stored, const JobOptions& options)
+      : core_(&core),
+        stored_(stored),
+        renaming_(core, stored, options.former_name),
+        starts_at_end_(options.starts_at_end) {}
 
-  // Returns the changes that move the checkpoints of the former name to this one.
-  Changes TakeOver(const Reader& state) const;
-  void LookAtFormerJob();
   absl::Status StartAtEnd();
   absl::Status StartAgain(const View& view, const WriteOptions& fenced) const;
   // It returns as Prepare does.
@@ -36,10 +36,9 @@ class JobStart {
   StoreCore* core_;
   StoredCheckpoint stored_;
   std::optional<StoredCheckpoint> former_;
+  Renaming renaming_;
   bool starts_at_end_;
   Timestamp skips_through_;  // It is the time of the newest record at the start.
-  // Only a job that has started after its renaming goes back, or two would take turns for ever.
-  bool may_take_back_ = false;
   bool has_marked_ = false;
   bool has_logged_ = false;
 };

@@ -51,7 +51,7 @@ std::optional<JobWait> RetriedWork::Step(LeasedJob& job, Term& term) {
   if (wait.ok()) {
     pace_.NoteProgress();
     job.Report(term, status());
-    return *wait;
+    return GivesUpLease() ? std::nullopt : std::optional(*wait);
   }
   if (IsFenced(wait.status())) {
     job.Report(term, absl::OkStatus());  // The next leader reports what still fails.

@@ -32,6 +32,8 @@ class RetriedWork : public JobWork {
   virtual MergedCheckpoint PlaceIn(const View& /*view*/) const { return {}; }
   // Returns what the job reports after an attempt that has not failed.
   virtual absl::Status status() const { return absl::OkStatus(); }
+  // It is asked after such an attempt too.
+  virtual bool GivesUpLease() { return false; }
 
   StoreCore& core() const { return core_; }
   const JobOptions& options() const { return options_; }

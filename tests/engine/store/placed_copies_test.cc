@@ -153,7 +153,7 @@ TEST_F(PlacedCopyTest, ADumpOfThePrecedingReleaseReplacesThemAndMigratesAgain) {
       {.argv = {"bash", "-eo", "pipefail", "-c", kRestore, HALO_SOURCE_ROOT, old, source.url}},
       support::Soon()));
   EXPECT_THAT(postgres::Migrate(source).value(),
-              ElementsAre("0008_barriers.sql", "0009_readers.sql"));
+              ElementsAre("0008_barriers.sql", "0009_readers.sql", "0010_releases.sql"));
   const auto value = [this](const char* sql) { return support::SqlValue(source.url, sql).value(); };
   EXPECT_EQ(value("select count(*) from halo_durable full join halo_calls using (call_id)"), "0");
 

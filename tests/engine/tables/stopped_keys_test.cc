@@ -75,7 +75,8 @@ TEST_F(StoppedKeysTest, NextReleaseServesTheKeyAgainWithTheSameSnapshotDirectory
 
 TEST_F(StoppedKeysTest, WithoutTheOptionTheOlderReleaseDoesNotStart) {
   support::ExpectErrorLogs();
-  EXPECT_THAT(Store::Open(url, {kAccounts}).status(), StatusIs(StatusCode::kDataLoss));
+  EXPECT_THAT(Store::Open(url, {kAccounts}, {.stops_only_bad_keys = false}).status(),
+              StatusIs(StatusCode::kDataLoss));
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ class UniqueIndexesTest : public LibraryTest {
     return Store::Open(url, {kAccounts, kLimits, by_limit}).value();
   }
   static auto LacksIndex() {
-    return StatusIs(StatusCode::kFailedPrecondition, HasSubstr("unique index by-limit"));
+    return StatusIs(StatusCode::kUnavailable, HasSubstr("unique index by-limit"));
   }
 
   const UniqueIndex<int> by_limit{kLimits, "by-limit", NumberUnlessZero};

@@ -39,7 +39,8 @@ TEST_F(MigrateTest, AppliesWhatIsPendingAndThenNothing) {
   ASSERT_OK_AND_ASSIGN(const auto first, Migrate(OptionsFor(url_)));
   EXPECT_THAT(first, ElementsAre("0001_init.sql", "0002_coordination.sql", "0003_budgets.sql",
                                  "0004_shadow.sql", "0005_routines.sql", "0006_upgrades.sql",
-                                 "0007_short_turns.sql", "0008_barriers.sql", "0009_readers.sql"));
+                                 "0007_short_turns.sql", "0008_barriers.sql", "0009_readers.sql",
+                                 "0010_releases.sql"));
   ASSERT_OK_AND_ASSIGN(const auto again, Migrate(OptionsFor(url_)));
   EXPECT_THAT(again, IsEmpty());
   EXPECT_OK(TryOpen());
@@ -196,6 +197,7 @@ TEST_F(MigrateTest, ASchemaAheadIsRefusedUnlessItAcceptsUs) {
   EXPECT_THAT(names, ElementsAre("0001_init.sql", "0002_coordination.sql", "0003_budgets.sql",
                                  "0004_shadow.sql", "0005_routines.sql", "0006_upgrades.sql",
                                  "0007_short_turns.sql", "0008_barriers.sql", "0009_readers.sql",
+                                 "0010_releases.sql",
                                  "more.sql"));
   EXPECT_OK(TryOpen());
   ASSERT_OK(Sql(url_, "update halo_schema_migrations set min_binary_schema = " +

@@ -1,0 +1,158 @@
+#include "engine/store/jobs/renaming.h"
+
+#include "engine/base/logging.h"
+#include "engine/store/own_streams.h"
+
+namespace engine::inline libhalo {
+namespace {
+
+constexpr Duration kRenamedJobPause = std::chrono::seconds(1);
+
+std::string CheckpointKey(const std::string& job, const Stream& stream) {
+  return StoredCheckpoint{job, {}}.KeyOf(stream);
+}
+
+bool HasMark(const Reader& state, const std::string& job, const Stream& stream) {
+  return IsMarkOfRenaming(state.Find(CheckpointTable(), CheckpointKey(job, stream)));
+}
+
+// Returns the name that took the job's checkpoint, or an empty text if no row names one.
+std::string SuccessorOf(const Reader& state, const std::string& job, const Stream& stream) {
+  const std::string prefix = CheckpointKey(job, stream) + ">";
+  std::string successor;
+  state.ForEach(CheckpointTable(), prefix, [&](std::string_view key, const Checkpoint& /*mark*/) {
+    successor = key.substr(prefix.size());
+  });
+  return successor;
+}
+
+// Follows all renamings to the name that has the checkpoint now, or returns an empty text.
+std::string HolderOf(const Reader& state, std::string job, const Stream& stream) {
+  std::set<std::string> passed;
+  while (!job.empty() && HasMark(state, job, stream)) {
+    job = passed.insert(job).second ? SuccessorOf(state, job, stream) : "";
+  }
+  return job;
+}
+
+// The mark that is left behind stops the other job, also in a release that still runs it.
+void MoveCheckpoint(const Reader& state, const Stream& stream, const std::string& from,
+                    const std::string& to, Changes& changes) {
+  const StateTable<Checkpoint>& table = CheckpointTable();
+  const Checkpoint* moved = state.Find(table, CheckpointKey(from, stream));
+  changes.push_back(moved == nullptr ? table.Remove(CheckpointKey(to, stream))
+                                     : table.Put(CheckpointKey(to, stream), moved->ToString()));
+  for (const std::string& job : {from, to}) {
+    changes.push_back(
+        table.Remove(CheckpointKey(job, stream) + ">" + SuccessorOf(state, job, stream)));
+  }
+  for (const std::string& suffix : {std::string(), ">" + to}) {
+    changes.push_back(table.Put(CheckpointKey(from, stream) + suffix, MarkOfRenaming().ToString()));
+  }
+}
+
+}  // namespace
+
+Changes ForgetRenamingsTo(const Reader& state, const StoredCheckpoint& stored) {
+  Changes removals;
+  state.ForEach(CheckpointTable(), "", [&](std::string_view key, const Checkpoint& checkpoint) {
+    const auto names_job = [&](const Stream& stream) {
+      return key.ends_with("/" + stream.name() + ">" + stored.job);
+    };
+    if (IsMarkOfRenaming(&checkpoint) && std::ranges::any_of(stored.streams, names_job)) {
+      removals.push_back(CheckpointTable().Remove(std::string(key)));
+    }
+  });
+  return removals;
+}
+
+// A new store has no former job either, so an unknown name cannot be refused.
+Renaming::Renaming(StoreCore& core, StoredCheckpoint stored, std::string former_name)
+    : core_(&core), stored_(std::move(stored)), former_name_(std::move(former_name)) {
+  const ViewPtr view = core.runtime().main().Last();
+  const ViewReader seen(core.declared(), *view);
+  const bool is_renamed = !former_name_.empty() || !ForgetRenamingsTo(seen, stored_).empty();
+  for (const Stream& stream : stored_.streams) {
+    const Checkpoint* own = seen.Find(CheckpointTable(), stored_.KeyOf(stream));
+    may_take_back_ = may_take_back_ || IsMarkOfRenaming(own);
+    if (!former_name_.empty() && own == nullptr && seen.End(stream) != Checkpoint() &&
+        seen.Find(CheckpointTable(), CheckpointKey(former_name_, stream)) == nullptr) {
+      Log(Severity::kWarning, "no job with that former_name has a checkpoint",
+          {{"job", stored_.job}, {"former_name", former_name_}, {"stream", stream.name()}});
+    }
+  }
+  // A program may have a thousand jobs, so heartbeats leave out those that were never renamed.
+  if (is_renamed || may_take_back_) {
+    Announce();
+  }
+}
+
+void Renaming::Announce() {
+  if (announcement_ == nullptr) {
+    announcement_ = core_->runtime().roster().Announce(WordOfJob(stored_.job));
+  }
+}
+
+Changes Renaming::TakePlace(const Reader& state) const {
+  Changes changes;
+  for (const Stream& stream : stored_.streams) {
+    const std::size_t before = changes.size();
+    TakeFromFormer(state, stream, changes);
+    if (changes.size() == before) {
+      TakeBack(state, stream, changes);
+    }
+  }
+  return changes;
+}
+
+void Renaming::TakeFromFormer(const Reader& state, const Stream& stream, Changes& changes) const {
+  const Checkpoint* own = state.Find(CheckpointTable(), stored_.KeyOf(stream));
+  if (!former_name_.empty() && (own == nullptr || (may_take_back_ && IsMarkOfRenaming(own))) &&
+      !HasMark(state, former_name_, stream)) {
+    MoveCheckpoint(state, stream, former_name_, stored_.job, changes);
+  }
+}
+
+void Renaming::TakeBack(const Reader& state, const Stream& stream, Changes& changes) const {
+  const auto mark = marks_.find(stream.id());
+  if (mark == marks_.end() ||
+      state.Version(CheckpointTable(), stored_.KeyOf(stream)) != mark->second.version) {
+    return;
+  }
+  const std::string holder = HolderOf(state, stored_.job, stream);
+  const std::optional<Peers> peers = Peers::Of(core_->runtime().roster());
+  if (!holder.empty() && peers && peers->HasEnded(WordOfJob(holder), mark->second.at)) {
+    MoveCheckpoint(state, stream, holder, stored_.job, changes);
+  }
+}
+
+absl::Status Renaming::CheckHasPlace(const Reader& state) {
+  std::optional<std::string> holder;
+  for (const Stream& stream : stored_.streams) {
+    if (!HasMark(state, stored_.job, stream)) {
+      marks_.erase(stream.id());
+      continue;
+    }
+    const std::uint64_t version = state.Version(CheckpointTable(), stored_.KeyOf(stream));
+    if (Sighting& mark = marks_[stream.id()]; mark.version != version) {
+      mark = {version, SystemClock().SinceBoot()};
+    }
+    holder = HolderOf(state, stored_.job, stream);
+  }
+  if (!holder) {
+    may_take_back_ = false;
+    return absl::OkStatus();
+  }
+  Announce();
+  if (holder->empty()) {
+    return absl::FailedPreconditionError(
+        "a job with another name has taken over; to go back, restart with that one as former_name, "
+        "or reset this job");
+  }
+  return RetryAfter(kRenamedJobPause,
+                    absl::FailedPreconditionError("the job " + *holder +
+                                                  " has taken over; this one goes on 20 seconds "
+                                                  "after the last process that runs it"));
+}
+
+}  // namespace engine::inline libhalo
