@@ -205,13 +205,10 @@ TEST_F(RollbackTimeTest, TheTimeBeginsAgainOnceALossIsConfirmed) {
 
 // The backup has a candidate whose time has passed.
 TEST_F(ReleasesTest, ARestoreFromBeforeARetirementLetsTheOldReleaseBackIn) {
-  ASSERT_OK(Open(1));
   const auto two = Open(2).value();
-  AwaitAllHeard(*two);
   const Releases due = {.oldest = 1, .candidate = 2, .since = {1}, .newest = 2};
-  ASSERT_TRUE(support::WaitFor(
-      [&] { return Commit(*two, {ChangeOfReleases(due)}).ok() && OldestAfterLooking(*two) == 2; },
-      support::Soon()));
+  ASSERT_OK(Commit(*two, {ChangeOfReleases(due)}));
+  ASSERT_EQ(OldestAfterLooking(*two), 2U);
   support::ExpectErrorLogs();
   ASSERT_OK(support::Sql(url, R"sql(lock halo_journal;
     create table restored (like halo_journal including all);
