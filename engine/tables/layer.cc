@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "engine/base/guard.h"
+
 namespace engine::inline libhalo {
 namespace {
 
@@ -56,20 +58,84 @@ VisitedRow VisitOf(const IndexEntry& entry) {
   return {*entry.key, entry.row->key, entry.row};
 }
 
-bool Hides(const LayerPart<TableTree>& part, const VisitedRow& lower) {
-  return part.hidden.Find(lower.key) != nullptr;
+KeyBound ProbeIn(const LayerPart<TableTree>& /*part*/, const auto& entry) {
+  return {entry.key};
 }
 
-bool Hides(const LayerPart<IndexTree>& part, const VisitedRow& lower) {
-  return part.hidden.Find(IndexProbe{{lower.index_key}, {lower.key}}) != nullptr;
+IndexProbe ProbeIn(const LayerPart<IndexTree>& /*part*/, const auto& entry) {
+  return IndexProbe{{entry.index_key}, {entry.key}};
 }
+
+// Walks the entries below a layer that its part does not hide. One thread.
+template <class Part>
+class LowerWalk {
+ public:
+  // `runs` may be null.
+  LowerWalk(const Part& part, KnownRuns* runs) : part_(part), runs_(runs) {}
+
+  absl::Status Walk(const RowSource& below, TablePart of, OptionalIndexKey index_key,
+                    const Range& range, RowSource::Visit visit) {
+    const auto visit_unless_hidden = [&](const VisitedRow& lower) {
+      if (part_.hidden.Find(ProbeIn(part_, lower)) == nullptr) {
+        EndRun();
+        return visit(lower);
+      }
+      // A range cannot begin after an entry without a key.
+      return runs_ == nullptr || (of.is_index && lower.index_key.empty()) || PassHidden(lower);
+    };
+    absl::Status status = below.Walk(of, index_key, range, visit_unless_hidden);
+    while (std::exchange(skips_, false)) {
+      const EntryName& end = range.descending ? run_->first : run_->last;
+      if (index_key && end.index_key != *index_key) {
+        break;
+      }
+      const bool has_two_keys = of.is_index && !index_key;
+      Range rest = range;
+      rest.after = has_two_keys ? end.index_key : end.key;
+      rest.after_row = has_two_keys ? end.key : "";
+      status = below.Walk(of, index_key, rest, visit_unless_hidden);
+    }
+    EndRun();
+    return status;
+  }
+
+ private:
+  std::size_t CountHidden(const EntryRun& run) const {
+    return part_.hidden.CountThrough(ProbeIn(part_, run.last)) -
+           part_.hidden.CountBefore(ProbeIn(part_, run.first));
+  }
+
+  // Adds the entry to the present run. Returns false if a known run goes on from there.
+  bool PassHidden(const VisitedRow& lower) {
+    const EntryName entry{std::string(lower.index_key), std::string(lower.key)};
+    const std::optional<EntryRun> known = runs_->Around(entry);
+    skips_ = known && GUARD("disk.skips-only-hidden", CountHidden(*known) == known->count);
+    const EntryRun passed = skips_ ? *known : EntryRun{entry, entry};
+    run_ = run_ ? EntryRun{std::min(run_->first, passed.first), std::max(run_->last, passed.last)}
+                : passed;
+    return !skips_;
+  }
+
+  void EndRun() {
+    if (run_) {
+      run_->count = CountHidden(*run_);
+      runs_->Add(*run_);
+      run_.reset();
+    }
+  }
+
+  const Part& part_;
+  KnownRuns* const runs_;
+  std::optional<EntryRun> run_;  // The walk has just passed these, which are all hidden.
+  bool skips_ = false;           // It goes on at the far end of `run_`.
+};
 
 bool ComesFirst(const VisitedRow& one, const VisitedRow& other, bool descending) {
   return (std::tie(one.index_key, one.key) < std::tie(other.index_key, other.key)) != descending;
 }
 
-// `walk_below(visit)` walks the same range in the layers below.
-absl::Status MergeWithBelow(const auto& part, auto cursor, bool descending, const auto& walk_below,
+// `walk_below(visit)` walks what is not hidden of the same range in the layers below.
+absl::Status MergeWithBelow(auto cursor, bool descending, const auto& walk_below,
                             RowSource::Visit visit) {
   const auto* own = cursor.Next();
   bool goes_on = true;
@@ -78,7 +144,7 @@ absl::Status MergeWithBelow(const auto& part, auto cursor, bool descending, cons
          own = cursor.Next()) {
       goes_on = visit(VisitOf(*own));
     }
-    goes_on = goes_on && (Hides(part, lower) || visit(lower));
+    goes_on = goes_on && visit(lower);
     return goes_on;
   }));
   while (goes_on && own != nullptr && visit(VisitOf(*own))) {
@@ -108,21 +174,29 @@ absl::StatusOr<TableRowPtr> Layer::Find(std::size_t table, std::string_view key)
 
 absl::Status Layer::Walk(TablePart part, OptionalIndexKey index_key, const Range& range,
                          Visit visit) const {
-  const auto walk_below = [&](const auto& visit_lower) {
-    return below == nullptr ? absl::OkStatus() : below->Walk(part, index_key, range, visit_lower);
+  const auto walk_below = [&](Visit visit_lower) {
+    if (below == nullptr) {
+      return absl::OkStatus();
+    }
+    const std::size_t number = (part.is_index ? tables.size() : 0) + part.slot;
+    KnownRuns* const runs = runs_below == nullptr ? nullptr : &runs_below->at(number);
+    const auto walk = [&](const auto& own) {
+      return LowerWalk(own, runs).Walk(*below, part, index_key, range, visit_lower);
+    };
+    return part.is_index ? walk(indexes[part.slot]) : walk(tables[part.slot]);
   };
   if (!part.is_index) {
     const TreeCursor<TableOrder, TableTree::Snapshots, KeyBound> cursor(
         tables[part.slot].own, {range.prefix, true}, range,
         [](std::string_view key, std::string_view /*row*/) { return KeyBound{key}; });
-    return MergeWithBelow(tables[part.slot], cursor, range.descending, walk_below, visit);
+    return MergeWithBelow(cursor, range.descending, walk_below, visit);
   }
   const TreeCursor<IndexOrder, IndexTree::Snapshots, IndexProbe> cursor(
       indexes[part.slot].own, ProbeOfPrefix(index_key, range.prefix), range,
       [&](std::string_view key, std::string_view row) {
         return index_key ? IndexProbe{{*index_key}, {key}} : IndexProbe{{key}, {row, row.empty()}};
       });
-  return MergeWithBelow(indexes[part.slot], cursor, range.descending, walk_below, visit);
+  return MergeWithBelow(cursor, range.descending, walk_below, visit);
 }
 
 absl::StatusOr<std::size_t> Layer::Count(TablePart part, OptionalIndexKey index_key,

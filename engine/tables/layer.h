@@ -7,6 +7,7 @@
 #include <absl/functional/function_ref.h>
 
 #include "engine/tables/index_tree.h"
+#include "engine/tables/known_runs.h"
 
 namespace engine::inline libhalo {
 
@@ -81,6 +82,9 @@ struct Layer final : RowSource {
   std::vector<LayerPart<TableTree>> tables;
   std::vector<LayerPart<IndexTree>> indexes;
   std::shared_ptr<const RowSource> below;  // It may be null.
+  // All images of a layer share these, one for each table and then for each index. It is null in a
+  // layer that lives only for one write.
+  std::shared_ptr<std::vector<KnownRuns>> runs_below;
 };
 
 }  // namespace engine::inline libhalo

@@ -1,5 +1,6 @@
 # Typed tables and their indexes. They are compiled in the unit of store/.
 tables_sources = files('declarations.cc', 'dependencies.cc', 'index_builder.cc', 'index_tree.cc',
+  'known_runs.cc',
   'layer.cc', 'metadata_log.cc', 'release_table.cc', 'rows_builder.cc', 'sealing_keys.cc',
   'seen_keys.cc',
   'table_image.cc', 'table_projection.cc', 'table_row.cc', 'unique_indexes.cc', 'user_code.cc',

@@ -113,6 +113,8 @@ void TableProjection::Reset() {
 void TableProjection::BeginLayer(TableImage image, std::shared_ptr<const RowSource> below) {
   image_ = std::move(image);
   image_.layer = Layer(image_.layer.tables.size(), image_.layer.indexes.size());
+  image_.layer.runs_below = std::make_shared<std::vector<KnownRuns>>(image_.layer.tables.size() +
+                                                                     image_.layer.indexes.size());
   SetBelow(std::move(below));
   TakeTreesOfImage();
 }
