@@ -95,7 +95,7 @@ const Place* ViewReader::LocateRows(const Stream& declared) const {
   return Locate(declared);
 }
 
-const TableRow* ViewReader::FindRow(const Place& table, std::string_view key) const {
+const TableRow* ViewReader::FindAnyRow(const Place& table, std::string_view key) const {
   if (!GUARD("library.tracks-keys", context_ == nullptr)) {
     std::string fact = FactOf(table, {}, key);
     if (const auto changed = changed_.find(fact); changed != changed_.end()) {
@@ -103,7 +103,11 @@ const TableRow* ViewReader::FindRow(const Place& table, std::string_view key) co
     }
     context_->footprint.Read(std::move(fact));
   }
-  const TableRow* row = FindCommitted(table, key);
+  return FindCommitted(table, key);
+}
+
+const TableRow* ViewReader::FindRow(const Place& table, std::string_view key) const {
+  const TableRow* row = FindAnyRow(table, key);
   if (row != nullptr && !GUARD("library.stopped-key", row->fault.ok())) {
     error_.Update(row->fault);
   }
@@ -145,6 +149,14 @@ const void* ViewReader::FindState(const Stream& table, std::string_view key) con
   const Place* place = Locate(table);
   const TableRow* row = place == nullptr ? nullptr : FindRow(*place, key);
   return row == nullptr ? nullptr : row->state.get();
+}
+
+const void* ViewReader::FindWithEntry(const Stream& index, const std::string& index_key,
+                                      std::string_view key) const {
+  const Place& place = *declared_.Locate(index).value();
+  error_.Update(TableImage::In(view_, index).failure);
+  const TableRow* row = FindAnyRow(RowsPlaceOf(place), key);
+  return row != nullptr && row->Has({place.slot, index_key}) ? row->state.get() : nullptr;
 }
 
 // A record gets its digest only in the commit. The error moves a reaction to the next transaction.
@@ -242,22 +254,6 @@ void ViewReader::VisitRange(const Stream& of, IndexKey index_key, const Range& r
       !complete.ok() || range.limit == 0) {
     return error_.Update(complete);
   }
-  VisitRows(*place, layer, index_key, range, visit);
-}
-
-void ViewReader::VisitKnownEntries(const Stream& index, IndexKey index_key, const Range& range,
-                                   RowVisitor visit) const {
-  if (const absl::Status& failure = TableImage::In(view_, index).failure; !failure.ok()) {
-    return error_.Update(failure);
-  }
-  const Place& place = *declared_.Locate(index).value();
-  TrackPrefix(place, index_key, range.prefix);
-  std::optional<Layer> changes;
-  VisitRows(place, LayerOf(place, range.prefix, changes), index_key, range, visit);
-}
-
-void ViewReader::VisitRows(const Place& place, const Layer& layer, IndexKey index_key,
-                           const Range& range, RowVisitor visit) const {
   std::size_t left = range.limit;
   const auto visit_row = [&](std::string_view key, const TableRow& row) {
     if (!row.fault.ok()) {
@@ -275,12 +271,12 @@ void ViewReader::VisitRows(const Place& place, const Layer& layer, IndexKey inde
       error_.Update(row.status());
       return row.ok() && visit_row(found.index_key, **row);
     }
-    const TableRow* row = Keep(RowsPlaceOf(place), found.key, *found.load);
+    const TableRow* row = Keep(RowsPlaceOf(*place), found.key, *found.load);
     return row != nullptr &&
-           visit_row(found.index_key.empty() ? "" : OwnIndexKey(*row, place.slot, found.index_key),
+           visit_row(found.index_key.empty() ? "" : OwnIndexKey(*row, place->slot, found.index_key),
                      *row);
   };
-  error_.Update(layer.Walk(TablePart::Of(place), index_key, range, visit_any));
+  error_.Update(layer.Walk(TablePart::Of(*place), index_key, range, visit_any));
 }
 
 std::size_t ViewReader::CountRange(const Stream& of, IndexKey index_key,

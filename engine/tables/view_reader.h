@@ -29,9 +29,10 @@ class ViewReader final : public Reader {
   std::uint32_t oldest_release() const override;
   void VisitRange(const Stream& of, IndexKey index_key, const Range& range,
                   RowVisitor visit) const override;
-  // Works as VisitRange on an index, but leaves out the stopped rows, which could belong anywhere.
-  void VisitKnownEntries(const Stream& index, IndexKey index_key, const Range& range,
-                         RowVisitor visit) const;
+  // Returns the state of the row `key` if it has that entry in the index, and otherwise null. It
+  // reads only that row, so it works while other rows are stopped. A stopped row has no entry.
+  const void* FindWithEntry(const Stream& index, const std::string& index_key,
+                            std::string_view key) const;
 
   const View& view() const { return view_; }
   // An accessor cannot fail, so it notes its error here and returns nothing.
@@ -45,6 +46,10 @@ class ViewReader final : public Reader {
   // REQUIRES: this is a write.
   absl::Status Decide(absl::FunctionRef<Decision()> decide, std::size_t spare_bytes = 0,
                       const Metadata& metadata = {});
+  // Works as Decide, but takes the changes back if `check`, which sees them, fails.
+  absl::Status DecideAndCheck(absl::FunctionRef<Decision()> decide,
+                              absl::FunctionRef<absl::Status()> check, std::size_t spare_bytes = 0,
+                              const Metadata& metadata = {});
   // Adds a tombstone of an unused key that begins with `key`. REQUIRES: this is a write.
   void AddPadding(const Stream& table, std::string key);
   std::size_t bytes() const { return bytes_; }
@@ -71,7 +76,9 @@ class ViewReader final : public Reader {
   const Place* Locate(const Stream& declared) const;
   const Place* LocateRows(const Stream& declared) const;
   void RequireCommitted(bool is_committed) const;
+  // The first takes a stopped row for an error.
   const TableRow* FindRow(const Place& table, std::string_view key) const;
+  const TableRow* FindAnyRow(const Place& table, std::string_view key) const;
   const TableRow* FindCommitted(const Place& table, std::string_view key) const;
   // Returns the row from the disk that this reader keeps for the key, and loads it if there is
   // none.
@@ -81,8 +88,6 @@ class ViewReader final : public Reader {
   // prefix are put into `changes`, and the result is that layer.
   const Layer& LayerOf(const Place& place, std::string_view prefix,
                        std::optional<Layer>& changes) const;
-  void VisitRows(const Place& place, const Layer& layer, IndexKey index_key, const Range& range,
-                 RowVisitor visit) const;
   // Returns the place itself, or the table of an index.
   const Place& RowsPlaceOf(const Place& place) const;
   // Fails if the index has refused a row's state, because that row could belong anywhere.

@@ -77,6 +77,12 @@ Decision ViewReader::RunDecision(AllowedCalls allowed, absl::FunctionRef<Decisio
 
 absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide, std::size_t spare_bytes,
                                 const Metadata& metadata) {
+  return DecideAndCheck(decide, [] { return absl::OkStatus(); }, spare_bytes, metadata);
+}
+
+absl::Status ViewReader::DecideAndCheck(absl::FunctionRef<Decision()> decide,
+                                        absl::FunctionRef<absl::Status()> check,
+                                        std::size_t spare_bytes, const Metadata& metadata) {
   ASSIGN_OR_RETURN(Changes changes, RunDecision(AllowedCalls::kNone, decide));
   const std::size_t records_before = records_.size();
   const std::size_t bytes_before = bytes_;
@@ -86,6 +92,7 @@ absl::Status ViewReader::Decide(absl::FunctionRef<Decision()> decide, std::size_
   status = status.ok() ? TrySaving(trial) : status;
   // Two rows may exchange their keys in one write.
   status = status.ok() ? CheckUnique(trial) : status;
+  status = status.ok() ? check() : status;
   if (status.ok()) {
     if (records_before > 0 && records_.size() > records_before) {
       records_[records_before].begins_transaction = true;

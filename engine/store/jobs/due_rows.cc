@@ -1,28 +1,28 @@
 // The job of RunWhenDue. It needs no checkpoint: a row's decision also takes the row out of its
-// place in the index, so both commit together.
+// place in the index, so both commit together. Rows that have just become due and rows that are
+// tried again take turns, so that neither can starve the other.
 
 #include <charconv>
 
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/store/fetch.h"
+#include "engine/store/jobs/failed_rows.h"
 #include "engine/store/jobs/retried_work.h"
 #include "engine/store/write.h"
 
 namespace engine::inline libhalo {
 namespace {
 
-constexpr std::size_t kDueRowsOfWrite = 100;
+// A write fires at most so many rows. It may try many more, because a failure writes nothing.
+constexpr std::size_t kFiredRowsOfWrite = 100;
+constexpr std::size_t kTriedRowsOfWrite = 4000;
+// With more failed rows than this, a scan passes them only once in that time.
+constexpr std::size_t kFewFailedRows = 200;
+constexpr Duration kWholeScanInterval = std::chrono::milliseconds(250);
 constexpr Duration kLongestDueWait = kJobErrorLifetime / 4;  // A shared error expires.
 constexpr Duration kHandOverInterval = std::chrono::seconds(30);
 constexpr std::uint64_t kSignOfTime = std::uint64_t{1} << 63;
-
-struct DueRow {
-  friend auto operator<=>(const DueRow&, const DueRow&) = default;
-
-  std::string time;  // It is the row's key in the index.
-  std::string key;
-};
 
 Timestamp TimeOfDueKey(std::string_view key) {
   std::uint64_t bits = 0;
@@ -42,16 +42,11 @@ class DueRows final : public RetriedWork {
   bool fires_timers() const override { return true; }
 
  private:
-  // A row that has failed waits by itself, so that it holds up no other.
-  struct FailedRow {
-    absl::Status why;
-    JobPace pace;
-    Deadline pause_end = Deadline::After({});
-  };
-  using Failures = std::vector<std::pair<DueRow, absl::Status>>;
+  // What a write has made of the first rows that it got. A row that is no longer due is Ok.
+  using Results = std::vector<absl::Status>;
 
   absl::Status status() const override {
-    return failed_.empty() ? stopped_row_ : failed_.begin()->second.why;
+    return failed_.size() == 0 ? stopped_row_ : failed_.status();
   }
 
   bool GivesUpLease() override {
@@ -64,7 +59,7 @@ class DueRows final : public RetriedWork {
 
   // Another build may have the index or the function that this one lacks.
   bool IsAnotherBuildBetter() const {
-    if (!is_stuck_ || !next_hand_over_.HasPassed()) {
+    if ((stopped_row_.ok() && !failed_.has_hopeless()) || !next_hand_over_.HasPassed()) {
       return false;
     }
     const std::optional<Peers> peers = Peers::Of(core().runtime().roster());
@@ -72,38 +67,19 @@ class DueRows final : public RetriedWork {
   }
 
   absl::StatusOr<JobWait> Attempt(const View& view, Term& term) override {
-    const ViewReader seen(core().declared(), view);
-    std::erase_if(failed_, [&](const auto& row) { return StateOf(seen, row.first) == nullptr; });
     stopped_row_ = TableImage::In(view, index_).CheckNoneStopped();
-    is_stuck_ = !stopped_row_.ok() || std::ranges::any_of(failed_, [](const auto& row) {
-      return row.second.pace.should_hand_over();
-    });
     const Timestamp now = core().Now();
-    std::vector<DueRow> due;
     Timestamp next = now + kLongestDueWait;
-    const auto take = [&](std::string_view time, std::string_view key, const void* /*state*/) {
-      if (TimeOfDueKey(time) > now) {
-        next = std::min(next, TimeOfDueKey(time));
-        return false;
-      }
-      DueRow row{std::string(time), std::string(key)};
-      if (!failed_.contains(row)) {
-        due.push_back(std::move(row));
-      }
-      return due.size() < kDueRowsOfWrite;
-    };
-    // Each decision reads its own row, so a stopped row holds up no other. Neither does a row whose
-    // state the index has refused, which has the empty key.
-    seen.VisitKnownEntries(index_, {}, {.from = "0", .forgets_rows = true}, take);
-    RETURN_IF_ERROR(seen.error());
-    // Failed rows get writes of their own, and only while no other row is due.
-    const Deadline retry = due.empty() ? ChooseRetries(due) : Deadline::Infinite();
-    if (!due.empty()) {
+    ASSIGN_OR_RETURN(const std::vector<DueRow> due, Scan(view, now, next));
+    const std::vector<DueRow> retries = failed_.Ready(page_of_retries_);
+    if (!due.empty() || !retries.empty()) {
       RETURN_IF_ERROR(AwaitReplication(core(), view));
-      RETURN_IF_ERROR(Commit(due, term));
+      RETURN_IF_ERROR(Commit(due, term, page_of_due_));
+      RETURN_IF_ERROR(Commit(retries, term, page_of_retries_));
       return JobWait();
     }
-    const auto has_work = [this, next, end = view.Find(index_.id())->digest](const View& later) {
+    const Digest end = view.Find(index_.id())->digest;
+    const auto has_work = [this, next, end](const View& later) {
       return later.Find(index_.id())->digest != end || core().Now() >= next ||
              IsAnotherBuildBetter();
     };
@@ -112,78 +88,94 @@ class DueRows final : public RetriedWork {
         core().options().clock == nullptr || core().options().clock == &SystemClock();
     const Duration left =
         is_real ? std::chrono::microseconds(next.micros - now.micros) : kLongestDueWait;
-    return JobWait{std::min(left, retry.Remaining()), has_work, {*index_.definition().source}};
+    const Deadline work = failed_.first_pause_end().EarlierOf(
+        end == wholly_scanned_ ? Deadline::Infinite() : next_whole_scan_);
+    return JobWait{std::min(left, work.Remaining()), has_work, {*index_.definition().source}};
   }
 
-  // Adds the rows whose pauses have ended first, and returns when the first pause ends.
-  Deadline ChooseRetries(std::vector<DueRow>& rows) const {
-    std::multimap<Deadline, const DueRow*> by_end;
-    for (const auto& [row, failed] : failed_) {
-      by_end.emplace(failed.pause_end, &row);
+  // Returns a page of the due rows that have not failed. It lowers `next` to the time of the first
+  // row that is not due. It loads no row, and passes over the stopped ones, which have no entry.
+  absl::StatusOr<std::vector<DueRow>> Scan(const View& view, Timestamp now, Timestamp& next) {
+    const TableImage& image = TableImage::In(view, index_);
+    RETURN_IF_ERROR(image.failure);
+    // A write can put a row before the failed ones, or take one of those away.
+    if (const Digest end = view.Find(index_.id())->digest;
+        failed_.size() <= kFewFailedRows ||
+        (end != wholly_scanned_ && next_whole_scan_.HasPassed())) {
+      passed_ = {"0", ""};  // A state that the index has refused lies before this.
+      wholly_scanned_ = end;
+      next_whole_scan_ = Deadline::After(kWholeScanInterval);
     }
-    for (const auto& [end, row] : by_end) {
-      if (end.HasPassed() && rows.size() < kDueRowsOfWrite) {
-        rows.push_back(*row);
+    std::vector<DueRow> due;
+    const Range range = {.after = passed_.time, .after_row = passed_.key, .limit = page_of_due_};
+    failed_.BeginScan({passed_.time, passed_.key + '\0'});
+    const auto take = [&](const VisitedRow& entry) {
+      if (const Timestamp time = TimeOfDueKey(entry.index_key); time > now) {
+        next = std::min(next, time);
+        return false;
       }
+      if (!failed_.Meet(entry.index_key, entry.key)) {
+        due.push_back({std::string(entry.index_key), std::string(entry.key)});
+      } else if (due.empty()) {
+        passed_.time = entry.index_key;
+        passed_.key = entry.key;
+      }
+      return due.size() < page_of_due_;
+    };
+    const Place& place = *core().declared().Locate(index_).value();
+    RETURN_IF_ERROR(image.layer.Walk(TablePart::Of(place), {}, range, take));
+    if (due.size() < page_of_due_) {
+      failed_.EndScan();
     }
-    return by_end.empty() ? Deadline::Infinite() : by_end.begin()->first;
+    return due;
   }
 
-  // Returns null unless the row still has that time.
-  const void* StateOf(const ViewReader& state, const DueRow& row) const {
-    const void* found = nullptr;
-    state.VisitKnownEntries(
-        index_, row.time, {.from = row.key, .limit = 1},
-        [&](std::string_view /*time*/, std::string_view key, const void* of_key) {
-          found = key == row.key ? of_key : nullptr;
-          return false;
-        });
-    return found;
-  }
-
-  absl::Status Commit(const std::vector<DueRow>& rows, const Term& term) {
-    Failures failures;
-    const absl::Status written =
-        CommitWrite(core(), [&](ViewReader& state) { return Decide(rows, state, failures); },
-                    {.fence = term.fence(), .timeout = kJobWriteTimeout})
-            .status();
-    for (const auto& [row, why] : failures) {
-      FailedRow& failed = failed_[row];
-      failed.why = FailureAt("the row " + row.key, why);
-      failed.pause_end = Deadline::After(failed.pace.PauseAfter(why, options()));
+  // It sets the size of the next page to about twice what this write has got through.
+  absl::Status Commit(const std::vector<DueRow>& rows, const Term& term, std::size_t& page) {
+    if (rows.empty()) {
+      return absl::OkStatus();
     }
-    return written == StaysDueError() ? absl::OkStatus() : written;
+    Results results;
+    RETURN_IF_ERROR(CommitWrite(core(),
+                                [&](ViewReader& state) { return Decide(rows, state, results); },
+                                {.fence = term.fence(), .timeout = kJobWriteTimeout})
+                        .status());
+    for (std::size_t i = 0; i < results.size(); ++i) {
+      results[i].ok() ? failed_.Forget(rows[i]) : failed_.Note(rows[i], results[i], options());
+    }
+    page = std::clamp(2 * results.size(), kFiredRowsOfWrite, kTriedRowsOfWrite);
+    return absl::OkStatus();
   }
 
   // It may run several times.
-  absl::Status Decide(const std::vector<DueRow>& rows, ViewReader& state,
-                      Failures& failures) const {
-    failures.clear();
+  absl::Status Decide(const std::vector<DueRow>& rows, ViewReader& state, Results& results) const {
+    results.clear();
     // The history may have changed since the attempt began.
     RETURN_IF_ERROR(core().restore_watch().CheckJobMayRun(fires_timers()));
     const Deadline until = Deadline::After(kJobWriteTime);
+    std::size_t fired = 0;
     for (const DueRow& row : rows) {
-      const void* const due = StateOf(state, row);
-      RETURN_IF_ERROR(state.error());
-      if (due == nullptr || TimeOfDueKey(row.time) > state.now()) {
-        continue;
-      }
-      absl::Status decided = state.Decide([&] { return decide_(state, row.key, due); });
-      if (IsLocalFault(decided)) {
-        return decided;
-      }
-      if (!decided.ok()) {
-        failures.emplace_back(row, decided);
-      } else if (!GUARD("library.due-once", StateOf(state, row) == nullptr)) {
-        // Its changes cannot be taken back alone, so the other rows come again without it.
-        failures.emplace_back(row, StaysDueError());
-        return StaysDueError();
-      }
-      if (state.bytes() >= kJobWriteBytes || until.HasPassed()) {
+      const absl::Status& result = results.emplace_back(DecideRow(row, state));
+      RETURN_IF_ERROR(IsLocalFault(result) ? result : state.error());
+      fired += result.ok() ? 1 : 0;
+      if (fired == kFiredRowsOfWrite || state.bytes() >= kJobWriteBytes || until.HasPassed()) {
         break;
       }
     }
-    return state.error();
+    return absl::OkStatus();
+  }
+
+  absl::Status DecideRow(const DueRow& row, ViewReader& state) const {
+    const void* const due = state.FindWithEntry(index_, row.time, row.key);
+    if (due == nullptr || TimeOfDueKey(row.time) > state.now()) {
+      return absl::OkStatus();
+    }
+    const auto check_moved = [&] {
+      return GUARD("library.due-once", state.FindWithEntry(index_, row.time, row.key) == nullptr)
+                 ? absl::OkStatus()
+                 : StaysDueError();
+    };
+    return state.DecideAndCheck([&] { return decide_(state, row.key, due); }, check_moved);
   }
 
   static absl::Status StaysDueError() {
@@ -194,10 +186,15 @@ class DueRows final : public RetriedWork {
   const Stream index_;
   const Store::DecideDue decide_;
   const Roster::Announcement word_;
-  std::map<DueRow, FailedRow> failed_;
+  std::size_t page_of_due_ = kFiredRowsOfWrite;
+  std::size_t page_of_retries_ = kFiredRowsOfWrite;
+  // When the stream ended in `wholly_scanned_`, all entries up to this one had failed.
+  DueRow passed_;
+  Digest wholly_scanned_ = Digest::kEmpty;
+  Deadline next_whole_scan_ = Deadline::After({});
+  // A wait reads these three too, while no attempt runs.
+  FailedRows failed_;
   absl::Status stopped_row_;  // This build cannot tell when that row is due.
-  // A row is stopped, or has failed five times. No attempt runs while a wait reads these two.
-  bool is_stuck_ = false;
   Deadline next_hand_over_ = Deadline::After({});
 };
 

@@ -100,6 +100,53 @@ TEST_F(DueRowsTest, ManyRowsThatFailAtOnceAgainHoldUpNoLaterOne) {
   EXPECT_TRUE(support::WaitFor([&] { return Fired("good") == 1; }, support::Soon()));
 }
 
+TEST_F(DueRowsTest, RowsThatWaitOrChangeNothingAreDecidedOnceAndHideNoEarlierRow) {
+  constexpr int kBad = 1000;
+  Changes changes;
+  for (int i = 0; i < kBad; ++i) {
+    changes.push_back(alarms.Set(std::to_string(i), Timestamp{100 + i}));
+  }
+  fixture.Given(changes);
+  std::map<std::string, int> decisions;
+  const auto decide = [&](const Reader& state, std::string_view key,
+                          const Alarm& alarm) -> Decision {
+    if (key.starts_with("good")) {
+      return alarms.Fire()(state, key, alarm);
+    }
+    if (alarm.due.value_or(Timestamp()).micros % 2 == 0) {
+      return Changes();
+    }
+    ++decisions[std::string(key)];
+    return RetryAfter(std::chrono::hours(1), absl::NotFoundError("no bell"));
+  };
+  auto job = fixture.store().RunWhenDue("ring", alarms.by_time, decide).value();
+  for (const auto& [key, time] : {std::pair("good-last", 5000), {"good-first", 1}, {"good", 500}}) {
+    fixture.Given({alarms.Set(key, Timestamp{time})});
+    ASSERT_TRUE(support::WaitFor([&] { return Fired(key) == 1; }, support::Soon())) << key;
+  }
+  std::ranges::for_each(changes, [](Change& change) { change.payload = "fired"; });
+  fixture.Given(changes);
+  EXPECT_TRUE(support::WaitFor([&] { return job->status().ok(); }, support::Soon()));
+  job.reset();
+  EXPECT_THAT(decisions, testing::AllOf(testing::SizeIs(kBad / 2),
+                                        testing::Each(testing::Pair(testing::_, 1))));
+}
+
+TEST_F(DueRowsTest, ARowThatFailedOnceIsTriedAgainWhileOthersAreAlwaysDue) {
+  fixture.Given({alarms.Set("once", Timestamp{0}), alarms.Set("busy", Timestamp{1})});
+  std::atomic<bool> has_failed = false;
+  const auto decide = [&](const Reader& state, std::string_view key,
+                          const Alarm& alarm) -> Decision {
+    if (key == "busy") {
+      return Changes{alarms.Set("busy", {alarm.due.value_or(Timestamp()).micros + 1})};
+    }
+    return has_failed.exchange(true) ? alarms.Fire()(state, key, alarm)
+                                     : absl::NotFoundError("no bell");
+  };
+  const auto job = fixture.store().RunWhenDue("ring", alarms.by_time, decide).value();
+  EXPECT_TRUE(support::WaitFor([&] { return Fired("once") == 1; }, support::Soon()));
+}
+
 TEST_F(NumbersJobTest, EachTimerFiresOnceWhileLeadersComeAndGo) {
   constexpr int kTimers = 300;
   const Alarms alarms;
