@@ -1,6 +1,7 @@
 #include "engine/base/build_id.h"
 
 #include <algorithm>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -17,10 +18,47 @@
 namespace engine::inline libhalo {
 namespace {
 
+// Halo reaches its databases through these. A table's function does no I/O, so it needs none.
+constexpr std::string_view kDatabaseLibraries[] = {"libpq.", "libpqxx", "librocksdb.",
+                                                   "libsqlite3.", "libssl."};
+
 struct LoadedObject {
+  bool IsNamed(const std::string& name) const {
+    return path == name || (!name.empty() && (soname == name || path.ends_with("/" + name)));
+  }
+
   std::string path;  // It is empty for the program.
-  std::string build_id;
+  std::string build_id = {};
+  std::string soname = {};
+  std::vector<std::string> needed = {};
+  bool has_halo = false;
 };
+using ObjectSet = std::set<const LoadedObject*>;
+
+template <class Object>
+const Object* ObjectAt(std::uintptr_t address) {
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): the loader gives addresses as numbers.
+  return reinterpret_cast<const Object*>(address);
+}
+
+void ReadLibraryNames(std::span<const ElfW(Dyn)> entries, std::uintptr_t base,
+                      LoadedObject& object) {
+  entries = {entries.begin(), std::ranges::find(entries, DT_NULL, &ElfW(Dyn)::d_tag)};
+  const auto table = std::ranges::find(entries, DT_STRTAB, &ElfW(Dyn)::d_tag);
+  if (table == entries.end()) {
+    return;
+  }
+  // Only some loaders add the base to this address.
+  const char* const names =
+      ObjectAt<char>(table->d_un.d_ptr + (table->d_un.d_ptr < base ? base : 0));
+  for (const ElfW(Dyn) & entry : entries) {
+    if (entry.d_tag == DT_NEEDED) {
+      object.needed.emplace_back(names + entry.d_un.d_val);
+    } else if (entry.d_tag == DT_SONAME) {
+      object.soname = names + entry.d_un.d_val;
+    }
+  }
+}
 
 // Each note has a head, a name and a description. The last two are padded to `alignment`.
 std::string BuildIdInNotes(std::string_view notes, std::size_t alignment) {
@@ -43,16 +81,23 @@ std::string BuildIdInNotes(std::string_view notes, std::size_t alignment) {
 }
 
 int AddLoadedObject(dl_phdr_info* info, std::size_t /*size*/, void* objects) {
-  LoadedObject object{info->dlpi_name, ""};
+  LoadedObject object{info->dlpi_name};
+  const auto halo = reinterpret_cast<std::uintptr_t>(&AddLoadedObject);
   for (const ElfW(Phdr) & segment : std::span(info->dlpi_phdr, info->dlpi_phnum)) {
     const std::uintptr_t address = info->dlpi_addr + segment.p_vaddr;
     // The kernel's own library changes with the machine, and has no file.
     if (segment.p_type == PT_LOAD && address == getauxval(AT_SYSINFO_EHDR)) {
       return 0;
     }
+    if (segment.p_type == PT_LOAD && halo >= address && halo < address + segment.p_memsz) {
+      object.has_halo = true;
+    }
+    if (segment.p_type == PT_DYNAMIC) {
+      ReadLibraryNames({ObjectAt<ElfW(Dyn)>(address), segment.p_memsz / sizeof(ElfW(Dyn))},
+                       info->dlpi_addr, object);
+    }
     if (segment.p_type == PT_NOTE && object.build_id.empty()) {
-      // NOLINTNEXTLINE(performance-no-int-to-ptr): the loader gives addresses as numbers.
-      const std::string_view notes(reinterpret_cast<const char*>(address), segment.p_memsz);
+      const std::string_view notes(ObjectAt<char>(address), segment.p_memsz);
       object.build_id = BuildIdInNotes(notes, std::max<std::size_t>(segment.p_align, 4));
     }
   }
@@ -76,21 +121,60 @@ std::string HashOfFileOrRandom(const std::string& path) {
   }
 }
 
+bool IsDatabaseOfHalo(const LoadedObject& user, const std::string& name) {
+  return user.has_halo && std::ranges::any_of(kDatabaseLibraries, [&name](std::string_view start) {
+           return name.starts_with(start);
+         });
+}
+
+// Adds the libraries with that name and all that they need, except Halo's own databases.
+void AddWithNeeds(const std::vector<LoadedObject>& all, const std::string& name, ObjectSet& set) {
+  for (const LoadedObject& object : all) {
+    if (!object.IsNamed(name) || !set.insert(&object).second) {
+      continue;
+    }
+    for (const std::string& needed : object.needed) {
+      if (!IsDatabaseOfHalo(object, needed)) {
+        AddWithNeeds(all, needed, set);
+      }
+    }
+  }
+}
+
+// A library is left out only if every way to it leads through one of Halo's databases. So one that
+// nothing names, such as a plug-in, stays in with all that it needs.
+ObjectSet ObjectsOfProgram(const std::vector<LoadedObject>& all) {
+  ObjectSet of_databases;
+  for (const LoadedObject& object : all) {
+    for (const std::string& needed : object.needed) {
+      if (IsDatabaseOfHalo(object, needed)) {
+        AddWithNeeds(all, needed, of_databases);
+      }
+    }
+  }
+  ObjectSet of_program;
+  for (const LoadedObject& object : all) {
+    if (!of_databases.contains(&object)) {
+      AddWithNeeds(all, object.path, of_program);
+    }
+  }
+  return of_program;
+}
+
 }  // namespace
 
 std::uint64_t BuildId() {
   std::vector<LoadedObject> objects;
   dl_iterate_phdr(AddLoadedObject, &objects);
-  for (LoadedObject& object : objects) {
-    if (object.build_id.empty()) {
-      object.build_id = HashOfFileOrRandom(object.path.empty() ? "/proc/self/exe" : object.path);
-    }
+  std::multiset<std::string> sorted;  // Threads may load libraries in any order.
+  for (const LoadedObject* object : ObjectsOfProgram(objects)) {
+    sorted.insert(object->build_id.empty()
+                      ? HashOfFileOrRandom(object->path.empty() ? "/proc/self/exe" : object->path)
+                      : object->build_id);
   }
-  // Threads may load libraries in any order.
-  std::ranges::sort(objects, {}, &LoadedObject::build_id);
   std::string ids;
-  for (const LoadedObject& object : objects) {
-    ids += object.build_id;
+  for (const std::string& id : sorted) {
+    ids += id;
   }
   return Checksum64(ids);
 }

@@ -16,8 +16,12 @@ constexpr char kOtherHistory[] = "the history before it is not the one that was 
 }  // namespace
 
 HistoryVerifier::HistoryVerifier(Journal& journal, Cursors through,
-                                 std::function<void(StreamId, const absl::Status&)> damaged)
-    : journal_(journal), through_(std::move(through)), damaged_(std::move(damaged)) {}
+                                 std::function<void(StreamId, const absl::Status&)> damaged,
+                                 VerifiedCursors verified)
+    : journal_(journal),
+      through_(std::move(through)),
+      damaged_(std::move(damaged)),
+      verified_before_(std::move(verified)) {}
 
 bool HistoryVerifier::Step(Deadline deadline) {
   if (stream_ == through_.size()) {
@@ -41,11 +45,26 @@ bool HistoryVerifier::Step(Deadline deadline) {
   return ++stream_ < through_.size();
 }
 
+absl::StatusOr<StreamCursor> HistoryVerifier::StartOf(StreamId stream, Deadline deadline) const {
+  const auto known = verified_before_.find(stream);
+  if (known == verified_before_.end()) {
+    return StreamCursor{stream};
+  }
+  const absl::StatusOr<bool> has = HasCursor(journal_, known->second, deadline);
+  if (!absl::IsOutOfRange(has.status()) && !absl::IsDataLoss(has.status())) {
+    RETURN_IF_ERROR(has.status());
+  }
+  return has.value_or(false) ? known->second : StreamCursor{stream};
+}
+
 absl::StatusOr<bool> HistoryVerifier::CheckPage(const StreamCursor& through, Deadline deadline) {
   if (!walk_) {
-    walk_.emplace(
-        journal_,
-        WalkOptions{.stream = through.stream, .last = {through.position}, .passes_gap = AnyGap});
+    ASSIGN_OR_RETURN(const StreamCursor start, StartOf(through.stream, deadline));
+    verified_[through.stream] = start;
+    walk_.emplace(journal_, WalkOptions{.stream = through.stream,
+                                        .after = {start.position, start.digest},
+                                        .last = {through.position},
+                                        .passes_gap = AnyGap});
   }
   do {
     ASSIGN_OR_RETURN(const Record* const row, walk_->Next(deadline));
@@ -57,6 +76,7 @@ absl::StatusOr<bool> HistoryVerifier::CheckPage(const StreamCursor& through, Dea
       return Damage(*row, kOtherHistory);
     }
     ++rows_;
+    verified_[through.stream] = walk_->cursor();
   } while (!walk_->needs_page());
   return walk_->cursor().position < through.position;
 }

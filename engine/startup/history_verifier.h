@@ -14,6 +14,7 @@
 #include <absl/status/status.h>
 
 #include "engine/backend/stream_walk.h"
+#include "engine/startup/notes.h"
 
 namespace engine::inline libhalo {
 
@@ -21,23 +22,30 @@ namespace engine::inline libhalo {
 class HistoryVerifier {
  public:
   // `damaged` is called once for each stream that is, with kDataLoss naming stream and position.
-  // `journal` must outlive the object.
+  // `journal` must outlive the object. A stream is read only after its cursor in `verified`, if the
+  // journal still has that.
   HistoryVerifier(Journal& journal, Cursors through,
-                  std::function<void(StreamId stream, const absl::Status& why)> damaged);
+                  std::function<void(StreamId stream, const absl::Status& why)> damaged,
+                  VerifiedCursors verified = {});
 
   // Reads and checks the next rows. A store that cannot be read is asked again with the next step.
   // False when everything was read.
   bool Step(Deadline deadline);
 
   std::uint64_t rows() const { return rows_; }  // Checked so far.
+  // How far each stream has been checked that it has begun with.
+  const VerifiedCursors& verified() const { return verified_; }
 
  private:
+  absl::StatusOr<StreamCursor> StartOf(StreamId stream, Deadline deadline) const;
   // Returns whether the stream has more rows to check.
   absl::StatusOr<bool> CheckPage(const StreamCursor& through, Deadline deadline);
 
   Journal& journal_;
   const Cursors through_;
   const std::function<void(StreamId, const absl::Status&)> damaged_;
+  const VerifiedCursors verified_before_;
+  VerifiedCursors verified_;
   std::size_t stream_ = 0;  // In `through_`.
   std::optional<StreamWalk> walk_;
   std::uint64_t rows_ = 0;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <charconv>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -27,6 +28,8 @@ namespace {
 constexpr std::string_view kStoreIdPrefix = "store-";
 constexpr std::string_view kAsideSuffix = ".tmp";
 constexpr std::size_t kTxDigits = 16;
+// The states of another build must be checked, which can cost as much as this many rows.
+constexpr std::uint64_t kLeadOfOwnSeries = 100'000;
 
 std::string Prefix(const std::string& lane) {
   return absl::StrFormat("snapshot-%s-", lane);
@@ -208,6 +211,21 @@ absl::StatusOr<SnapshotHeader> LoadUsableStreams(int fd, const std::vector<Stand
   return header;
 }
 
+std::uint64_t RowsSparedBy(const SnapshotHeader& header, const View& empty) {
+  std::uint64_t rows = 0;
+  for (const SavedStream& saved : header.streams) {
+    const StreamView* const ours = empty.Find(saved.cursor.stream);
+    if (ours == nullptr) {
+      return 0;
+    }
+    if (saved.fold_version != kSavedElsewhere &&
+        saved.fold_version == ours->image->SavedVersion(ours->fold_version)) {
+      rows += Raw(saved.cursor.position);
+    }
+  }
+  return rows;
+}
+
 bool IsOutage(const absl::Status& status) {
   return absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status);
 }
@@ -265,6 +283,49 @@ absl::StatusOr<std::vector<Tx>> SnapshotDirectory::List(const std::string& lane)
   }
   std::ranges::sort(snapshots);
   return snapshots;
+}
+
+absl::StatusOr<std::vector<SnapshotFile>> SnapshotDirectory::ListAll(
+    const std::string& lane) const {
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, NamesIn(fd_.get(), path_));
+  const std::string prefix = Prefix(lane);
+  std::vector<SnapshotFile> files;
+  for (const std::string& name : names) {
+    const bool has_hash = name.size() > prefix.size() + kTxDigits;
+    const std::string series = has_hash ? lane + "-" + name.substr(prefix.size(), kTxDigits) : lane;
+    if (const std::optional<Tx> tx = TxOf(series, name)) {
+      files.push_back({*tx, series, name});
+    }
+  }
+  std::ranges::stable_sort(files, {}, &SnapshotFile::tx);
+  return files;
+}
+
+absl::StatusOr<std::vector<SnapshotFile>> SnapshotDirectory::ListBestFirst(
+    const std::string& lane, const View& empty, const std::string& own_series) const {
+  ASSIGN_OR_RETURN(std::vector<SnapshotFile> files, ListAll(lane));
+  std::map<std::string, std::uint64_t> spared;
+  for (const SnapshotFile& file : files) {
+    const SnapshotHeader header = ReadHeader(file.name).value_or(SnapshotHeader());
+    const std::uint64_t rows = RowsSparedBy(header, empty);
+    spared[file.series] =
+        std::max(spared[file.series], rows + (file.series == own_series ? kLeadOfOwnSeries : 0));
+  }
+  std::ranges::sort(files, std::greater<>(), [&spared](const SnapshotFile& file) {
+    return std::pair(spared[file.series], file.tx);
+  });
+  return files;
+}
+
+absl::Status SnapshotDirectory::KeepStatesOf(const std::string& name,
+                                             const std::vector<StreamId>& streams) const {
+  ASSIGN_OR_RETURN(const Fd file, OpenFile(name));
+  ASSIGN_OR_RETURN(SnapshotReader reader, SnapshotReader::Open(file.get()));
+  const bool has_others = std::ranges::any_of(reader.header().streams, [&](const SavedStream& one) {
+    return one.fold_version != kSavedElsewhere &&
+           std::ranges::count(streams, one.cursor.stream) == 0;
+  });
+  return has_others ? Write(name, ViewWithStatesOf(reader, streams)) : absl::OkStatus();
 }
 
 absl::Status SnapshotDirectory::Save(const std::string& lane, const View& view) const {
@@ -329,14 +390,18 @@ void SnapshotDirectory::Prune(const std::string& lane, Tx newest) const {
   }
 }
 
-absl::StatusOr<std::optional<SnapshotHeader>> SnapshotDirectory::Restore(const std::string& lane,
-                                                                         Follower& follower,
-                                                                         Journal& journal,
-                                                                         Deadline deadline) const {
-  ASSIGN_OR_RETURN(std::vector<Tx> snapshots, List(lane));
+absl::StatusOr<std::optional<RestoredSnapshot>> SnapshotDirectory::Restore(
+    const std::string& lane, Follower& follower, Journal& journal, Deadline deadline,
+    const std::string& own_series) const {
+  ASSIGN_OR_RETURN(const auto files, ListBestFirst(lane, *follower.view(), own_series));
   std::set<StreamId> reported;
-  for (auto tx = snapshots.rbegin(); tx != snapshots.rend(); ++tx) {
-    const std::string name = NameOf(lane, *tx);
+  std::optional<RestoredSnapshot> restored;
+  for (const SnapshotFile& file : files) {
+    // Another series may go further than the restored one, and so prove a loss.
+    if (restored && GUARD("snapshot.loss-in-any-series", file.series == restored->file.series)) {
+      continue;
+    }
+    const std::string& name = file.name;
     ASSIGN_OR_RETURN(const Candidate candidate, Examine(name, journal, deadline));
     if (!GUARD("snapshot.lost-history", !candidate.IsLost())) {
       for (const Standing& standing : candidate.standings) {
@@ -349,12 +414,16 @@ absl::StatusOr<std::optional<SnapshotHeader>> SnapshotDirectory::Restore(const s
       Keep(name, candidate);
       continue;
     }
+    if (restored) {
+      continue;
+    }
     const absl::StatusOr<SnapshotHeader> header =
         candidate.refusal.ok() ? LoadUsableStreams(candidate.file.get(), candidate.standings,
                                                    follower, journal.catalogue())
                                : candidate.refusal;
     if (header.ok()) {
-      return *header;
+      restored = RestoredSnapshot{*header, file};
+      continue;
     }
     // Nothing is known against a file that the disk cannot read.
     Log(Severity::kWarning,
@@ -362,17 +431,16 @@ absl::StatusOr<std::optional<SnapshotHeader>> SnapshotDirectory::Restore(const s
                                   : "refused a snapshot; it is not used",
         {{"file", path_ + "/" + name}, {"why", header.status().ToString()}});
   }
-  return std::nullopt;
+  return restored;
 }
 
 absl::Status SnapshotDirectory::KeepLost(const std::string& lane, Journal& journal,
                                          Deadline deadline) const {
-  ASSIGN_OR_RETURN(const std::vector<Tx> snapshots, List(lane));
-  for (const Tx tx : snapshots) {
-    const std::string name = NameOf(lane, tx);
-    ASSIGN_OR_RETURN(const Candidate candidate, Examine(name, journal, deadline));
+  ASSIGN_OR_RETURN(const std::vector<SnapshotFile> files, ListAll(lane));
+  for (const SnapshotFile& file : files) {
+    ASSIGN_OR_RETURN(const Candidate candidate, Examine(file.name, journal, deadline));
     if (candidate.IsLost()) {
-      Keep(name, candidate);
+      Keep(file.name, candidate);
     }
   }
   return absl::OkStatus();

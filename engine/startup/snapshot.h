@@ -15,6 +15,10 @@
 // Files are called `snapshot-<lane>-<tx, 16 hex digits>`; a lane is one follower (`main`,
 // `audit`). They are written under a name that ends in `.tmp`, synced and renamed. One replica has
 // a directory to itself; a file that another one writes there is refused by its digests.
+//
+// Each build of a program on the library saves a *series* of its own, `main-<16 hex digits>`, so
+// that a rollback finds its snapshots. The lane's plain name is a series too. A call that takes a
+// lane works on that one series, unless it says otherwise.
 
 #pragma once
 
@@ -32,6 +36,16 @@
 #include "engine/state/view.h"
 
 namespace engine::inline libhalo {
+
+struct SnapshotFile {
+  Tx tx;
+  std::string series;
+  std::string name;
+};
+
+struct RestoredSnapshot : SnapshotHeader {
+  SnapshotFile file;
+};
 
 // Thread-compatible. Calls block on the disk.
 class SnapshotDirectory {
@@ -60,26 +74,37 @@ class SnapshotDirectory {
 
   // The lane's snapshots, oldest first. Fails with kUnavailable.
   absl::StatusOr<std::vector<Tx>> List(const std::string& lane) const;
+  // The same for all its series.
+  absl::StatusOr<std::vector<SnapshotFile>> ListAll(const std::string& lane) const;
+
+  // Leaves a snapshot only the states of `streams`, and the cursors of the others. Fails as Save
+  // and SnapshotReader do.
+  absl::Status KeepStatesOf(const std::string& name, const std::vector<StreamId>& streams) const;
 
   // Puts the newest snapshot that holds into `follower`, which has folded nothing yet, and returns
   // its header; empty when there is none, and the reason of each refusal is logged. A stream that
   // was left out stands before its first row, in the follower and in the header.
   //
+  // Of several series it takes the one that spares the most rows, with a lead for `own_series`.
+  //
   // A snapshot of a lost history is kept, and each stream that differs is reported once
   // (ReportHistoryChange). Asks the store for one row a stream. Fails with kUnavailable or
   // kDeadlineExceeded when the store cannot be asked.
-  absl::StatusOr<std::optional<SnapshotHeader>> Restore(const std::string& lane, Follower& follower,
-                                                        Journal& journal, Deadline deadline) const;
+  absl::StatusOr<std::optional<RestoredSnapshot>> Restore(const std::string& lane,
+                                                          Follower& follower, Journal& journal,
+                                                          Deadline deadline,
+                                                          const std::string& own_series = {}) const;
 
-  // Keeps the lane's snapshots of a lost history, and reports nothing. Call it after a change of
-  // history was reported elsewhere, and before Save would remove them. Fails as Restore does.
+  // Keeps the snapshots of a lost history in all series, and reports nothing. Call it after a
+  // change of history was reported elsewhere, and before Save would remove them. Fails as Restore
+  // does.
   absl::Status KeepLost(const std::string& lane, Journal& journal, Deadline deadline) const;
 
   // Keeps a view that a follower has dropped, whatever the health of its streams, under the name
   // of a lost snapshot with the ending kDroppedEnding. Fails as Save does when the disk refuses.
   static constexpr std::string_view kDroppedEnding = "-dropped";
   absl::Status SaveDropped(const std::string& lane, View view) const;
-  // The names of the lane's files of lost histories, also unfinished ones. Fails with kUnavailable.
+  // All series' files of lost histories, also unfinished ones. Fails with kUnavailable.
   absl::StatusOr<std::vector<std::string>> ListLost(const std::string& lane) const;
   static std::string NameOf(const std::string& lane, Tx tx);
 
@@ -102,6 +127,9 @@ class SnapshotDirectory {
       : path_(std::move(path)), disk_(&disk), fd_(std::move(fd)) {}
 
   absl::StatusOr<Fd> OpenFile(const std::string& name) const;
+  absl::StatusOr<std::vector<SnapshotFile>> ListBestFirst(const std::string& lane,
+                                                          const View& empty,
+                                                          const std::string& own_series) const;
   absl::Status Write(const std::string& name, const View& view) const;
   absl::StatusOr<Candidate> Examine(const std::string& name, Journal& journal,
                                     Deadline deadline) const;

@@ -1,9 +1,49 @@
 #include "engine/startup/snapshot_writer.h"
 
+#include <algorithm>
+
 #include "engine/base/status_macros.h"
-#include "engine/startup/snapshot_format.h"
 
 namespace engine::inline libhalo {
+namespace {
+
+// It reads the stream's parts while they are written.
+class CopiedImage final : public ProjectionImage {
+ public:
+  CopiedImage(SnapshotReader& reader, const SavedStream& saved, bool is_kept)
+      : reader_(reader), saved_(saved), is_kept_(is_kept) {}
+
+  std::uint64_t StateDigest() const override { return is_kept_ ? saved_.state_digest : 0; }
+  absl::Status Save(const StatePartSink& sink) const override {
+    return reader_.ReadStream(saved_.cursor.stream, [&](std::string_view part) {
+      return is_kept_ ? sink(part) : absl::OkStatus();
+    });
+  }
+
+ private:
+  SnapshotReader& reader_;
+  const SavedStream saved_;
+  const bool is_kept_;
+};
+
+}  // namespace
+
+View ViewWithStatesOf(SnapshotReader& reader, const std::vector<StreamId>& kept) {
+  View view;
+  view.tx = reader.header().tx;
+  for (const SavedStream& saved : reader.header().streams) {
+    const bool is_kept = std::ranges::count(kept, saved.cursor.stream) > 0;
+    view.streams.push_back({.stream = saved.cursor.stream,
+                            .position = saved.cursor.position,
+                            .digest = saved.cursor.digest,
+                            .tx = saved.tx,
+                            .at = saved.at,
+                            .fold_version = is_kept ? saved.fold_version : kSavedElsewhere,
+                            .health = absl::OkStatus(),
+                            .image = std::make_shared<CopiedImage>(reader, saved, is_kept)});
+  }
+  return view;
+}
 
 absl::Status WriteSnapshot(const View& view, const SnapshotSink& sink) {
   SnapshotHeader header{.tx = view.tx, .streams = {}};

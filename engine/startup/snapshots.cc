@@ -98,12 +98,15 @@ Snapshots::~Snapshots() {
     saver_.reset();
     for (Lane& lane : lanes_) {
       SaveIfGrown(lane, 1);
+      NoteProgress(lane);
     }
   }
 }
 
 absl::Status Snapshots::Restore(std::string name, Follower& follower, Journal& journal) {
+  const std::string series = name == "main" && !options_.series.empty() ? options_.series : name;
   Lane lane{.name = std::move(name),
+            .series = series,
             .follower = &follower,
             .journal = &journal,
             .unverified = {},
@@ -112,16 +115,22 @@ absl::Status Snapshots::Restore(std::string name, Follower& follower, Journal& j
   if (is_loss_known_) {
     RETURN_IF_ERROR(directory_.KeepLost(lane.name, journal, Deadline::Infinite()));
   }
-  ASSIGN_OR_RETURN(const std::optional<SnapshotHeader> header,
-                   directory_.Restore(lane.name, follower, journal, Deadline::Infinite()));
+  ASSIGN_OR_RETURN(const std::optional<RestoredSnapshot> header,
+                   directory_.Restore(lane.name, follower, journal, Deadline::Infinite(), series));
   if (header.has_value()) {
-    lane.saved_rows = RowsOf(*follower.view());
-    lane.restored = SnapshotDirectory::NameOf(lane.name, header->tx);
-    for (const SavedStream& stream : header->streams) {
-      lane.unverified.push_back(stream.cursor);
+    const bool is_own = header->file.series == series;
+    if (!is_own) {
+      RETURN_IF_ERROR(follower.DropStatesThatDiffer(journal, Deadline::Infinite()));
+    }
+    const ViewPtr view = follower.view();
+    lane.saved_rows = is_own ? RowsOf(*view) : 0;
+    lane.restored = header->file.name;
+    for (const SavedStream& saved : header->streams) {
+      const StreamView& stream = *view->Find(saved.cursor.stream);
+      lane.unverified.push_back({stream.stream, stream.position, stream.digest});
     }
     Log(Severity::kInfo, "loaded a snapshot",
-        {{"lane", lane.name}, {"tx", Raw(header->tx)}, {"rows_left_out", lane.saved_rows}});
+        {{"lane", lane.name}, {"tx", Raw(header->tx)}, {"rows_left_out", RowsOf(*view)}});
   }
   lane.history_changes = lane.follower->history_changes();
   lanes_.push_back(std::move(lane));
@@ -131,9 +140,13 @@ absl::Status Snapshots::Restore(std::string name, Follower& follower, Journal& j
 void Snapshots::Start(Journal& journal) {
   for (Lane& lane : lanes_) {
     AddResumedStreams(*lane.follower->view(), lane.unverified);
+    if (!options_.series.empty()) {
+      lane.noted = ReadVerified(directory_.path(), lane.name);
+    }
     if (lane.unverified.empty()) {
       continue;
     }
+    lane.is_verifying = true;
     lane.verifier = std::make_unique<HistoryVerifier>(
         journal, lane.unverified,
         [&lane, changes = lane.history_changes](StreamId stream, const absl::Status& why) {
@@ -143,7 +156,8 @@ void Snapshots::Start(Journal& journal) {
             // Reading it again ends where the damage is.
             lane.follower->Rebuild({&stream, 1}, why);
           }
-        });
+        },
+        lane.noted);
   }
   saver_ = std::make_unique<Ticker>("snapshots", options_.interval, [this] {
     const MutexLock lock(saving_);
@@ -158,22 +172,52 @@ void Snapshots::Start(Journal& journal) {
       std::make_unique<Ticker>("verify-history", options_.verify_interval, [this] { Verify(); });
 }
 
-absl::Status Snapshots::RemoveUnused() {
-  const MutexLock lock(saving_);
-  const Lane& lane = *std::ranges::find(lanes_, "main", &Lane::name);
-  return lane.restored.empty() && lane.saved_rows == 0
-             ? directory_.RemoveBefore(lane.name, Tx{INT64_MAX})
-             : absl::OkStatus();
-}
-
-absl::Status Snapshots::RemoveWithStateOf(const std::vector<StreamId>& streams) {
+absl::Status Snapshots::KeepPrevious(const std::set<std::string>& previous) {
   const MutexLock lock(saving_);
   Lane& lane = *std::ranges::find(lanes_, "main", &Lane::name);
-  ASSIGN_OR_RETURN(std::vector<std::string> names, directory_.ListLost(lane.name));
-  ASSIGN_OR_RETURN(const std::vector<Tx> saved, directory_.List(lane.name));
-  for (const Tx tx : saved) {
-    names.push_back(SnapshotDirectory::NameOf(lane.name, tx));
+  ASSIGN_OR_RETURN(const std::vector<SnapshotFile> files, directory_.ListAll(lane.name));
+  std::set<std::string> seen;
+  for (auto file = files.rbegin(); file != files.rend(); ++file) {
+    const bool is_newest = seen.insert(file->series).second;
+    if (file->series != lane.series && !(is_newest && previous.contains(file->series))) {
+      lane.outdated.push_back(file->name);
+    }
   }
+  if (seen.contains(lane.series)) {
+    RemoveOutdated(lane);
+  }
+  std::vector<StreamId> kept = options_.never_purged;
+  const ViewPtr view = lane.follower->view();
+  for (const StreamView& stream : view->streams) {
+    if (stream.image->SavedVersion(stream.fold_version) != kSavedElsewhere) {
+      kept.push_back(stream.stream);
+    }
+  }
+  return TrimOtherSeries(lane, Tx{INT64_MAX}, kept);
+}
+
+// A file that stays is removed after the next start.
+void Snapshots::RemoveOutdated(Lane& lane) const {
+  for (const std::string& name : std::exchange(lane.outdated, {})) {
+    directory_.Remove(name).IgnoreError();
+  }
+}
+
+absl::Status Snapshots::TrimOtherSeries(const Lane& lane, Tx tx,
+                                        const std::vector<StreamId>& streams) const {
+  ASSIGN_OR_RETURN(const std::vector<SnapshotFile> files, directory_.ListAll(lane.name));
+  for (const SnapshotFile& file : files) {
+    if (GUARD_AGAINST("library.purge-other-builds", file.series != lane.series && file.tx < tx) &&
+        !directory_.KeepStatesOf(file.name, streams).ok()) {
+      RETURN_IF_ERROR(directory_.Remove(file.name));
+    }
+  }
+  return directory_.RemoveBefore(lane.name, Tx::kBeforeFirst);  // It removes unfinished files.
+}
+
+absl::Status Snapshots::RemoveLostWithStateOf(const std::vector<StreamId>& streams) {
+  const MutexLock lock(saving_);
+  ASSIGN_OR_RETURN(const std::vector<std::string> names, directory_.ListLost("main"));
   const auto has_state = [&streams](const SavedStream& stream) {
     return stream.fold_version != kSavedElsewhere &&
            std::ranges::count(streams, stream.cursor.stream) > 0;
@@ -182,25 +226,24 @@ absl::Status Snapshots::RemoveWithStateOf(const std::vector<StreamId>& streams) 
     const absl::StatusOr<SnapshotHeader> header = directory_.ReadHeader(name);
     if (!header.ok() || std::ranges::any_of(header->streams, has_state)) {
       RETURN_IF_ERROR(directory_.Remove(name));
-      lane.saved_rows = 0;
     }
   }
-  return directory_.RemoveBefore(lane.name, Tx::kBeforeFirst);  // It removes unfinished files.
+  return directory_.RemoveBefore("main", Tx::kBeforeFirst);  // It syncs the directory.
 }
 
 // The old ones go only once there is a new one, because they may be all that proves a lost history.
 absl::Status Snapshots::ReplaceBefore(Tx tx) {
   const MutexLock lock(saving_);
   Lane& lane = *std::ranges::find(lanes_, "main", &Lane::name);
-  ASSIGN_OR_RETURN(std::vector<Tx> saved, directory_.List(lane.name));
+  ASSIGN_OR_RETURN(std::vector<Tx> saved, directory_.List(lane.series));
   if (!saved.empty() && saved.back() < tx) {
     SaveIfGrown(lane, 0);
-    ASSIGN_OR_RETURN(saved, directory_.List(lane.name));
+    ASSIGN_OR_RETURN(saved, directory_.List(lane.series));
   }
   if (!saved.empty() && saved.back() < tx) {
     return absl::UnavailableError("a new snapshot could not be saved");
   }
-  return directory_.RemoveBefore(lane.name, tx);
+  return directory_.RemoveBefore(lane.series, tx);
 }
 
 absl::Status Snapshots::RemoveBefore(Tx tx, Timestamp at) {
@@ -209,13 +252,14 @@ absl::Status Snapshots::RemoveBefore(Tx tx, Timestamp at) {
     const MutexLock lock(saving_);
     for (Lane& lane : lanes_) {
       removed.Update(RemoveLostBefore(lane, at));
+      removed.Update(TrimOtherSeries(lane, tx, options_.never_purged));
     }
   }
   if (!ReplaceBefore(tx).ok()) {
     const MutexLock lock(saving_);
     Lane& lane = *std::ranges::find(lanes_, "main", &Lane::name);
     lane.saved_rows = 0;
-    removed.Update(directory_.RemoveBefore(lane.name, tx));
+    removed.Update(directory_.RemoveBefore(lane.series, tx));
   }
   return removed;
 }
@@ -253,8 +297,8 @@ std::string Snapshots::FindStoreId(const LineageFormat& format) const {
   for (const auto& [time, name] : ListLostByTime("main").value_or(DatedFiles())) {
     names.push_back(name);
   }
-  for (const Tx tx : directory_.List("main").value_or(std::vector<Tx>())) {
-    names.push_back(SnapshotDirectory::NameOf("main", tx));
+  for (const auto& file : directory_.ListAll("main").value_or(std::vector<SnapshotFile>())) {
+    names.push_back(file.name);
   }
   for (; !names.empty(); names.pop_back()) {
     const std::unique_ptr<Projection> lineage = MakeLineageProjection(format);
@@ -293,7 +337,7 @@ bool Snapshots::SaveIfGrown(Lane& lane, std::uint64_t rows) {
     return false;
   }
   const Duration start = SystemClock().SinceBoot();
-  const absl::Status saved = directory_.Save(lane.name, *view);
+  const absl::Status saved = directory_.Save(lane.series, *view);
   lane.is_failing = !saved.ok();
   failing_lanes_ = std::ranges::count(lanes_, true, &Lane::is_failing);
   if (!saved.ok()) {
@@ -301,6 +345,7 @@ bool Snapshots::SaveIfGrown(Lane& lane, std::uint64_t rows) {
         {{"lane", lane.name}, {"why", saved.ToString()}});
     return false;
   }
+  RemoveOutdated(lane);
   lane.saved_rows = now;
   lane.saved_at = start;
   const Duration took = SystemClock().SinceBoot() - start;
@@ -388,12 +433,44 @@ void Snapshots::ReplaceLost() {
 
 void Snapshots::Verify() {
   for (Lane& lane : lanes_) {
-    if (lane.verifier == nullptr || lane.verifier->Step(Deadline::After(kPageTimeout))) {
+    if (!lane.is_verifying || lane.verifier->Step(Deadline::After(kPageTimeout))) {
       continue;
     }
     Log(Severity::kInfo, "read again what the snapshot left out",
         {{"lane", lane.name}, {"rows", lane.verifier->rows()}});
-    lane.verifier.reset();
+    lane.is_verifying = false;
+  }
+  if (next_note_.HasPassed()) {
+    next_note_ = Deadline::After(options_.interval);
+    for (Lane& lane : lanes_) {
+      NoteProgress(lane);
+    }
+  }
+}
+
+// The follower has checked the rows that it has folded. So once those that the start left out have
+// been verified, the whole stream is.
+void Snapshots::NoteProgress(Lane& lane) const {
+  if (options_.series.empty()) {
+    return;
+  }
+  VerifiedCursors verified = lane.verifier ? lane.verifier->verified() : VerifiedCursors();
+  const ViewPtr view = lane.follower->view();
+  for (const StreamView& stream : view->streams) {
+    const auto skipped = std::ranges::find(lane.unverified, stream.stream, &StreamCursor::stream);
+    const auto reached = verified.find(stream.stream);
+    const bool has_caught_up = reached != verified.end() &&
+                               skipped->position != Position::kBeforeFirst &&
+                               reached->second.position >= skipped->position;
+    if (stream.health.ok() &&
+        GUARD("snapshots.notes-only-verified", !stream.has_skipped_rows || has_caught_up)) {
+      verified[stream.stream] = {stream.stream, stream.position, stream.digest};
+    }
+  }
+  verified.insert(lane.noted.begin(), lane.noted.end());
+  if (verified != lane.noted) {
+    NoteVerified(directory_.path(), lane.name, verified);
+    lane.noted = std::move(verified);
   }
 }
 

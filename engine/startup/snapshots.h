@@ -31,6 +31,11 @@ struct SnapshotOptions {
   Duration interval = std::chrono::seconds(30);
   // Between two pages of the rows that a start left out, which are read and checked afterwards.
   Duration verify_interval = std::chrono::milliseconds(50);
+  // Only a program on the library sets these two. With a series for the main lane, it also notes
+  // how far its rows have been verified, and a later start goes on from there.
+  std::string series = {};
+  // A purge leaves the states of these streams in the snapshots of other builds.
+  std::vector<StreamId> never_purged = {};
 };
 
 // One thread until Start, and another one for SaveDropped and ReplaceLost; its own threads read
@@ -67,19 +72,20 @@ class Snapshots {
   // damage among them is stopped.
   void Start(Journal& journal);
 
-  // Removes the main lane's snapshots if Restore could use none. They may have tables that this
-  // program no longer declares, and whose purges it would not see. Fails with kUnavailable.
-  absl::Status RemoveUnused();
-  // Removes the main lane's files that have the state of one of these streams, also those of lost
-  // histories. Fails with kUnavailable.
-  absl::Status RemoveWithStateOf(const std::vector<StreamId>& streams);
+  // Of the other builds' snapshots, it keeps the newest of each series in `previous`. The rest go
+  // once this build has one. All lose at once the states that can be purged and that this build
+  // does not save, because it would not see those purges. Fails with kUnavailable.
+  absl::Status KeepPrevious(const std::set<std::string>& previous);
+  // Removes the main lane's files of lost histories that have the state of one of these streams.
+  // Fails with kUnavailable.
+  absl::Status RemoveLostWithStateOf(const std::vector<StreamId>& streams);
 
   // Leaves the main lane only snapshots from `tx` on, and saves one if it has none. Any thread may
   // call it after Start. Blocks. Fails with kUnavailable.
   absl::Status ReplaceBefore(Tx tx);
   // Works as ReplaceBefore, but removes the older snapshots even if it cannot save a new one. It
   // also removes the files of lost histories that end before `at`, so it is only for a process that
-  // does not recover from them.
+  // does not recover from them. Older snapshots of other builds keep only what is never purged.
   absl::Status RemoveBefore(Tx tx, Timestamp at = {INT64_MAX});
 
   const std::shared_ptr<const SnapshotDirectory>& directory() const { return shared_directory_; }
@@ -90,6 +96,7 @@ class Snapshots {
  private:
   struct Lane {
     std::string name;
+    std::string series;  // It is saved under this name.
     Follower* follower;
     Journal* journal;
     // The follower's history_changes() when its snapshots were last compared with the store.
@@ -99,6 +106,9 @@ class Snapshots {
     std::string restored = {};                      // The name of the snapshot that the start used.
     Cursors unverified;  // What the snapshot said; empty: nothing was left out.
     std::unique_ptr<HistoryVerifier> verifier;
+    bool is_verifying = false;
+    VerifiedCursors noted = {};
+    std::vector<std::string> outdated = {};  // The next save removes these files.
     bool is_failing = false;
   };
 
@@ -113,7 +123,11 @@ class Snapshots {
   bool LeftOutAny(const Lane& lane, const std::vector<StreamId>& streams) const;
   // Returns whether it has saved the lane.
   bool SaveIfGrown(Lane& lane, std::uint64_t rows);
+  void RemoveOutdated(Lane& lane) const;
+  // Leaves the snapshots of other builds before `tx` only the states of `streams`, or removes them.
+  absl::Status TrimOtherSeries(const Lane& lane, Tx tx, const std::vector<StreamId>& streams) const;
   void Verify();
+  void NoteProgress(Lane& lane) const;
 
   const std::shared_ptr<const SnapshotDirectory> shared_directory_;
   const SnapshotDirectory& directory_ = *shared_directory_;
@@ -122,6 +136,7 @@ class Snapshots {
   std::set<std::string> unreadable_;
   Mutex saving_;  // Whoever saves or renames snapshots holds it.
   std::atomic<std::ptrdiff_t> failing_lanes_ = 0;
+  Deadline next_note_ = Deadline::After(options_.interval);
   std::unique_ptr<Ticker> saver_;
   std::unique_ptr<Ticker> verifier_;
   const bool is_loss_known_;  // The store reported a lost history when it was opened.

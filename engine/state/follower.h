@@ -95,6 +95,10 @@ class Follower {
   absl::Status Restore(const SnapshotHeader& header, const ReadState& read,
                        const std::function<absl::Status()>& finish);
 
+  // Call it after a Restore from the snapshot of another build. It empties each stream whose state
+  // does not agree with the journal. Blocks, and fails as ProjectionImage::AgreesWith does.
+  absl::Status DropStatesThatDiffer(Journal& journal, Deadline deadline);
+
   // The door. Checks each row that is new (dense position, checksum, digest over the one before,
   // `tx` and `at` never falling), folds it, and publishes a view if anything changed.
   //

@@ -47,6 +47,18 @@ absl::Status Follower::Restore(const SnapshotHeader& header, const ReadState& re
   return status;
 }
 
+absl::Status Follower::DropStatesThatDiffer(Journal& journal, Deadline deadline) {
+  const MutexLock lock(door_);
+  for (FollowedStream& followed : streams_) {
+    ASSIGN_OR_RETURN(const bool agrees, followed.image->AgreesWith(journal, deadline));
+    if (!GUARD("snapshot.sampled", agrees)) {
+      followed.Clear();
+    }
+  }
+  Publish();
+  return absl::OkStatus();
+}
+
 absl::Status Follower::Replay(Journal& journal, std::optional<Tx> through, Deadline deadline,
                               const std::function<void(std::uint64_t rows)>& progress) {
   publisher_.SetCatalogue(journal.catalogue());

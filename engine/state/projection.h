@@ -49,6 +49,12 @@ class ProjectionImage {
   // same number loads it.
   virtual std::uint32_t SavedVersion(std::uint32_t fold_version) const { return fold_version; }
 
+  // Is asked about a state that another build has saved. Returns false if this build is seen to
+  // fold the same records to another state. Blocks, and fails if the journal cannot be asked.
+  virtual absl::StatusOr<bool> AgreesWith(Journal& /*journal*/, Deadline /*deadline*/) const {
+    return true;
+  }
+
   // Returns a projection that goes on from this state and leaves the original alone, or null if
   // that is not cheap. It gets records that may never commit (Proposal::shares_commit).
   virtual std::unique_ptr<Projection> Fork() const;
@@ -76,7 +82,10 @@ class Projection {
   // Goes on from a state that the projection has saved by itself, if `is_usable` accepts its
   // cursor, and otherwise drops that state. Returns where the stream stands. Blocks. Fails as
   // `is_usable` does, and with kUnavailable. REQUIRES: nothing was applied.
-  using IsUsable = absl::FunctionRef<absl::StatusOr<bool>(const StreamCursor& saved)>;
+  //
+  // `is_usable` also gets the state itself if another build has saved it, and otherwise null.
+  using IsUsable = absl::FunctionRef<absl::StatusOr<bool>(const StreamCursor& saved,
+                                                          const ProjectionImage* of_other_build)>;
   virtual absl::StatusOr<SavedStream> Resume(IsUsable /*is_usable*/) { return SavedStream(); }
 
   // Is asked when a replay has reached the end of the stream. kDataLoss stops the stream: the

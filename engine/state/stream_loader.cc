@@ -161,9 +161,12 @@ absl::Status StreamLoader::Resume(Journal& journal, Deadline deadline) {
     }
     absl::StatusOr<bool> is_usable = false;
     const absl::StatusOr<SavedStream> saved =
-        followed.projection->Resume([&](const StreamCursor& cursor) {
+        followed.projection->Resume([&](const StreamCursor& cursor, const ProjectionImage* other) {
           if (GUARD("disk.not-after-damage", !followed.needs_all_rows)) {
             is_usable = IsInJournal(journal, cursor, deadline);
+          }
+          if (is_usable.value_or(false) && GUARD_AGAINST("disk.sampled", other != nullptr)) {
+            is_usable = other->AgreesWith(journal, deadline);
           }
           return is_usable;
         });

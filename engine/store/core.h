@@ -9,6 +9,7 @@
 #include "engine/read/recent_rows.h"
 #include "engine/runtime/runtime.h"
 #include "engine/store.h"
+#include "engine/store/build_files.h"
 #include "engine/store/callbacks.h"
 #include "engine/store/erasures.h"
 #include "engine/store/jobs/job_list.h"
@@ -40,6 +41,7 @@ class StoreCore {
   const Declarations& declared() const { return declared_; }
   const std::vector<Stream>& streams() const { return declared_.streams(); }
   const StoreOptions& options() const { return options_; }
+  const BuildFiles& build_files() const { return build_files_; }
   Timers& timers() { return timers_; }
   Callbacks& callbacks() { return callbacks_; }
   // These threads read pages from the database for the subscribers.
@@ -83,6 +85,7 @@ class StoreCore {
   const std::shared_ptr<Engine> backend_;
   const Declarations declared_;
   const StoreOptions options_;
+  const BuildFiles build_files_{options_.snapshot_dir, declared_};
   Callbacks callbacks_;
   Timers timers_;
   JobList jobs_;

@@ -29,7 +29,8 @@ class ImportedStream {
       : table_(std::move(table)), projection_(MakeTemporaryProjection(table_, directory)) {}
 
   absl::Status Begin() {
-    return projection_->Resume([](const StreamCursor& /*saved*/) { return false; }).status();
+    const auto never = [](const StreamCursor& /*saved*/, const ProjectionImage*) { return false; };
+    return projection_->Resume(never).status();
   }
 
   // It adds nothing for the removal of a missing key.

@@ -13,7 +13,6 @@
 #include "engine/store/internals.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/padding.h"
-#include "engine/tables/disk/locked_folder.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -105,12 +104,7 @@ absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& o
   runtime.roster().SetHost(ProcessName());
   runtime.clock().Confirm(options.confirmed_time);
   if (Snapshots* snapshots = runtime.snapshots()) {
-    RETURN_IF_ERROR(snapshots->RemoveUnused());
-    // Snapshots of 0.7.0 have the keys of persons, and no erasure would reach them.
-    if (const std::vector<StreamId> keys = PersonKeysIn(core->declared()); !keys.empty()) {
-      RETURN_IF_ERROR(snapshots->RemoveWithStateOf(keys));
-    }
-    LockedFolder::RemoveUnlocked(options.snapshot_dir);
+    RETURN_IF_ERROR(core->build_files().RemoveOlder(*snapshots));
   }
   runtime.heartbeat().WaitForFirst(Deadline::After(kFirstHeartbeatTimeout));
   const Retentions retentions = DefaultRetentions(catalogue);

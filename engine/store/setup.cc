@@ -2,7 +2,6 @@
 
 #include <absl/strings/str_format.h>
 
-#include "engine/base/build_id.h"
 #include "engine/base/bytes.h"
 #include "engine/base/checksum.h"
 #include "engine/base/status_message.h"
@@ -12,6 +11,7 @@
 #include "engine/tables/dependencies.h"
 #include "engine/tables/disk/disk_projection.h"
 #include "engine/tables/disk/disk_tables.h"
+#include "engine/tables/disk/disk_values.h"
 #include "engine/tables/table_projection.h"
 
 namespace engine::inline libhalo {
@@ -67,16 +67,17 @@ RuntimeSetup StoreCore::MakeSetup() {
     setup.options.local_clock = options_.clock;
   }
   setup.options.heartbeat.declarations = WordsOfProcess(declared_, options_.release);
-  setup.options.snapshots.dir = options_.snapshot_dir;
+  setup.options.snapshots = build_files_.snapshot_options();
   setup.options.checkpoints = {.enabled = options_.use_checkpoints, .lease = "halo/checkpoint"};
-  const std::uint64_t build = options_.snapshot_dir.empty() ? 0 : BuildId();
+  const std::uint64_t build = build_files_.build();
   for (const TableSpecPtr& table : declared_.tables()) {
     const Stream& stream = table->stream;
     if (table->disk == nullptr) {
       setup.main.push_back(std::make_unique<TableProjection>(TableImage(table, build)));
     } else {
       setup.main.push_back(MakeDiskProjection(
-          table, build, LockedFolder::Of(DirectoryOfFolders(options_), stream.id())));
+          table, build,
+          LockedFolder::Of(DirectoryOfFolders(options_), stream.id(), FunctionsOf(*table, build))));
     }
     AddComparedTables(*table, setup.compared);
     if (stream.definition().spec.keyed && !stream.definition().holds_events) {

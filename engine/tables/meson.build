@@ -4,7 +4,7 @@ tables_sources = files('declarations.cc', 'dependencies.cc', 'index_builder.cc',
   'layer.cc', 'metadata_log.cc', 'release_table.cc', 'rows_builder.cc', 'sealing_keys.cc',
   'seen_keys.cc',
   'table_image.cc', 'table_projection.cc', 'table_row.cc', 'unique_indexes.cc', 'user_code.cc',
-  'view_reader.cc', 'view_reader_changes.cc',
+  'state_sample.cc', 'view_reader.cc', 'view_reader_changes.cc',
   'disk/disk_keys.cc', 'disk/disk_projection.cc', 'disk/disk_store.cc', 'disk/disk_values.cc',
-  'disk/fences.cc', 'disk/flush.cc', 'disk/locked_folder.cc', 'disk/table_base.cc',
-  'disk/table_folder.cc')
+  'disk/earlier_folder.cc', 'disk/fences.cc', 'disk/flush.cc', 'disk/locked_folder.cc',
+  'disk/table_base.cc', 'disk/table_folder.cc')

@@ -6,6 +6,7 @@
 #include "engine/base/checksum.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
+#include "engine/tables/state_sample.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -91,6 +92,14 @@ std::uint32_t TableImage::SavedVersion(std::uint32_t fold_version) const {
   AppendU64(build, both);
   AppendU32(fold_version, both);
   return static_cast<std::uint32_t>(Checksum64(both)) | 1U << 31;
+}
+
+absl::StatusOr<bool> TableImage::AgreesWith(Journal& journal, Deadline deadline) const {
+  const Stream::Definition& defined = table->stream.definition();
+  if (!defined.holds_events || !defined.reuse_across_builds || last == Position::kBeforeFirst) {
+    return true;
+  }
+  return SampleFoldsAlike(*table, layer, last, journal, deadline);
 }
 
 absl::Status VisitRefusedRows(

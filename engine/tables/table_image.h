@@ -31,6 +31,7 @@ struct TableImage final : ProjectionImage {
   std::uint64_t StateDigest() const override { return digest; }
   absl::Status Save(const StatePartSink& sink) const override;
   std::uint32_t SavedVersion(std::uint32_t fold_version) const override;
+  absl::StatusOr<bool> AgreesWith(Journal& journal, Deadline deadline) const override;
   std::unique_ptr<Projection> Fork() const override;
 
   TableSpecPtr table;

@@ -119,6 +119,14 @@ void TableProjection::BeginLayer(TableImage image, std::shared_ptr<const RowSour
   TakeTreesOfImage();
 }
 
+void TableProjection::AddRow(std::size_t slot, TableRowPtr row) {
+  if (slot == 0) {
+    Replace(nullptr, std::move(row));
+  } else {
+    tables_[slot].Put(std::move(row));
+  }
+}
+
 void TableProjection::TakeTreesOfImage() {
   for (std::size_t slot = 0; slot < tables_.size(); ++slot) {
     tables_[slot].ContinueFrom(std::exchange(image_.layer.tables[slot], {}));

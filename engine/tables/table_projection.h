@@ -45,6 +45,8 @@ class TableProjection final : public ProjectionWithModels {
   void SetBelow(std::shared_ptr<const RowSource> below) { image_.layer.below = std::move(below); }
   // REQUIRES: it has no bytes, or there are no rows yet.
   void SetSeenKeys(SeenKeys seen) { seen_ = std::move(seen); }
+  // Takes a row that was folded elsewhere, and has no index keys yet. REQUIRES: its key is new.
+  void AddRow(std::size_t slot, TableRowPtr row);
   void SetRowObserver(RowObserver observer) { observer_ = std::move(observer); }
 
  private:

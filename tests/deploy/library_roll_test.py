@@ -202,12 +202,11 @@ class LibraryRollTest(unittest.TestCase):
 
     def replace(self, slot, program):
         earlier = dict(self.clients.results)
-        counted = self.counted_events(self.offices[slot].state())
         self.offices[slot].stop()
         office = self.offices[slot] = self.start(program, slot)
-        # The other processes may have written any number of events since the stop.
-        self.assertLessEqual(office.replayed, self.counted_events(office.state()) - counted,
-                             f"it has not used the other release's snapshot\n{office.log()}")
+        # The new release takes over the old one's states, and keeps its snapshot for the rollback.
+        self.assertRegex(office.log(), r"loaded a snapshot\W+lane\W+main")
+        self.assertNotIn("refused the states", office.log())
         for write, result in list(earlier.items())[::max(1, len(earlier) // 20)]:
             self.assertEqual(office.ask(" ".join(write)), result, write)
 

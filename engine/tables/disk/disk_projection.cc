@@ -1,8 +1,10 @@
 #include "engine/tables/disk/disk_projection.h"
 
 #include "engine/base/guard.h"
+#include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 #include "engine/tables/disk/disk_tables.h"
+#include "engine/tables/disk/earlier_folder.h"
 #include "engine/tables/disk/table_folder.h"
 #include "engine/tables/user_code.h"
 
@@ -34,6 +36,7 @@ class DiskProjection final : public ProjectionWithModels {
  public:
   DiskProjection(const TableSpecPtr& table, std::uint64_t build, LockedFolder folder)
       : table_(table),
+        build_(build),
         max_layer_bytes_(ShareOfMemory(*table) / kLayersInMemory),
         folder_(table, build, std::move(folder)),
         layers_(ImageWithFolder(table, build, folder_)) {
@@ -50,22 +53,22 @@ class DiskProjection final : public ProjectionWithModels {
 
   absl::StatusOr<SavedStream> Resume(IsUsable is_usable) override {
     ASSIGN_OR_RETURN(SavedPlace place, folder_.Open(is_usable));
-    TableImage image = *layers_.PublishImage();
-    image.last = place.stream.cursor.position;
-    image.digest = place.stream.state_digest;
-    image.index_faults = std::move(place.index_faults);
-    layers_.BeginLayer(std::move(image), folder_.base());
-    place_ = place.stream;
-    has_base_ = is_replaying_ = true;
-    return place.stream;
+    if (std::exchange(is_starting_, false) &&
+        place.stream.cursor.position == Position::kBeforeFirst) {
+      ASSIGN_OR_RETURN(const bool has_tried, CopyEarlierFolder(is_usable));
+      if (has_tried) {
+        ASSIGN_OR_RETURN(place, folder_.Open(is_usable));
+      }
+    }
+    BeginAt(std::move(place));
+    return place_;
   }
 
   // A write has tried only the states at its end with the codec, so a layer ends with a write.
   absl::Status Apply(const Record& record) override {
     if (is_replaying_ &&
         GUARD("disk.filter-of-all-keys", place_.cursor.position == Position::kBeforeFirst)) {
-      layers_.SetSeenKeys(
-          SeenKeys(std::min(ShareOfMemory(*table_) / kFiltersInMemory, kLargestFilterBytes)));
+      NoteSeenKeys();
     }
     TakeNewBase(/*waits=*/false);
     RETURN_IF_ERROR(record.tx != place_.tx && IsFull() ? Freeze() : Fault());
@@ -110,6 +113,53 @@ class DiskProjection final : public ProjectionWithModels {
   }
 
  private:
+  void BeginAt(SavedPlace place) {
+    TableImage image = *layers_.PublishImage();
+    image.last = place.stream.cursor.position;
+    image.digest = place.stream.state_digest;
+    image.index_faults = std::move(place.index_faults);
+    layers_.BeginLayer(std::move(image), folder_.base());
+    place_ = place.stream;
+    has_base_ = is_replaying_ = true;
+  }
+
+  void NoteSeenKeys() {
+    layers_.SetSeenKeys(
+        SeenKeys(std::min(ShareOfMemory(*table_) / kFiltersInMemory, kLargestFilterBytes)));
+  }
+
+  // Returns whether it has begun to fill the empty folder. After a copy that has failed, the next
+  // Open empties the folder again.
+  absl::StatusOr<bool> CopyEarlierFolder(IsUsable is_usable) {
+    ASSIGN_OR_RETURN(const std::unique_ptr<EarlierFolder> earlier,
+                     EarlierFolder::Find(*table_, build_, folder_.LockOthers(), is_usable));
+    if (earlier == nullptr) {
+      return false;
+    }
+    Log(Severity::kInfo, "copying the rows of a table, and building its indexes",
+        {{"stream", table_->stream.name()}, {"from", earlier->path()}});
+    if (const absl::Status copied = CopyRows(*earlier); !copied.ok()) {
+      Log(Severity::kWarning, "the rows of a table could not be copied",
+          {{"from", earlier->path()}, {"why", MessageOf(copied)}});
+    }
+    Reset();
+    return true;
+  }
+
+  absl::Status CopyRows(const EarlierFolder& earlier) {
+    BeginAt({.index_faults = std::vector<IndexFaults>(table_->indexes.size())});
+    NoteSeenKeys();
+    place_ = earlier.stream();
+    for (std::size_t slot = 0; slot <= table_->derived.size(); ++slot) {
+      RETURN_IF_ERROR(earlier.ForEachRow(slot, [&](TableRowPtr row) {
+        Weigh(table_->TableIn(slot), *row, Record(), /*is_first=*/true);
+        layers_.AddRow(slot, std::move(row));
+        return IsFull() ? Freeze(/*has_all_rows=*/false) : absl::OkStatus();
+      }));
+    }
+    return Freeze();
+  }
+
   bool IsFull() const {
     return layer_bytes_ >= max_layer_bytes_ ||
            (!is_replaying_ && layer_records_ >= table_->disk->layer_records);
@@ -140,7 +190,7 @@ class DiskProjection final : public ProjectionWithModels {
     }
   }
 
-  absl::Status Freeze() {
+  absl::Status Freeze(bool has_all_rows = true) {
     if (!has_base_) {
       return absl::OkStatus();
     }
@@ -149,13 +199,14 @@ class DiskProjection final : public ProjectionWithModels {
     const std::shared_ptr<const TableImage> frozen = layers_.PublishImage();
     RETURN_IF_ERROR(AsStop(frozen->failure));
     place_.state_digest = frozen->digest;
-    folder_.StartFlush(frozen, place_);
+    folder_.StartFlush(frozen, place_, has_all_rows);
     layers_.BeginLayer(*frozen, {frozen, &frozen->layer});
     layer_bytes_ = layer_records_ = 0;
     return absl::OkStatus();
   }
 
   const TableSpecPtr table_;
+  const std::uint64_t build_;
   const std::size_t max_layer_bytes_;
   TableFolder folder_;
   TableProjection layers_;
@@ -164,6 +215,7 @@ class DiskProjection final : public ProjectionWithModels {
   std::uint64_t layer_records_ = 0;
   bool has_base_ = false;  // The layers lie on the folder's base, and may be flushed.
   bool is_replaying_ = false;
+  bool is_starting_ = true;
 };
 
 }  // namespace

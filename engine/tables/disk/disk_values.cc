@@ -1,7 +1,9 @@
 #include "engine/tables/disk/disk_values.h"
 
+#include <absl/strings/str_format.h>
+
 #include "engine/base/status_message.h"
-#include "engine/tables/disk/disk_store.h"
+#include "engine/tables/disk/disk_keys.h"
 #include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
@@ -65,7 +67,27 @@ class ValueReader {
   bool is_whole_ = true;
 };
 
+std::uint64_t HashInFolder(const std::vector<Stream>& declared, std::uint64_t build) {
+  return HashOfFunctions(absl::StrFormat("%d %d", kDiskFormat, Raw(declared.front().id())),
+                         declared, build);
+}
+
 }  // namespace
+
+std::uint64_t FunctionsOf(const TableSpec& table, std::uint64_t build) {
+  std::vector<Stream> all = {table.stream};
+  all.insert(all.end(), table.derived.begin(), table.derived.end());
+  all.insert(all.end(), table.indexes.begin(), table.indexes.end());
+  return HashInFolder(all, build);
+}
+
+std::vector<std::uint64_t> FunctionsOfEachTable(const TableSpec& table, std::uint64_t build) {
+  std::vector<std::uint64_t> hashes;
+  for (std::size_t slot = 0; slot <= table.derived.size(); ++slot) {
+    hashes.push_back(HashInFolder({table.TableIn(slot)}, build));
+  }
+  return hashes;
+}
 
 absl::StatusOr<std::string> EncodeDiskRow(const Stream& table, const TableRow& row) {
   std::string value;
@@ -131,6 +153,11 @@ std::string EncodePlace(const SavedPlace& place) {
       AppendNumber(shared.rows, value);
     }
   }
+  AppendNumber(place.build, value);
+  AppendNumber(place.tables.size(), value);
+  for (const std::uint64_t functions : place.tables) {
+    AppendNumber(functions, value);
+  }
   return value;
 }
 
@@ -151,7 +178,19 @@ absl::StatusOr<SavedPlace> DecodePlace(std::string_view value) {
     }
     faults.clashes = clashes.Snapshot();
   }
+  if (!reader.rest().empty()) {
+    place.build = reader.Number();
+    place.tables.resize(reader.Size());
+    std::ranges::generate(place.tables, [&reader] { return reader.Number(); });
+  }
   RETURN_IF_ERROR(reader.CheckWhole());
+  return place;
+}
+
+absl::StatusOr<SavedPlace> ReadPlace(const DiskSnapshot& disk, StreamId stream) {
+  ASSIGN_OR_RETURN(const std::optional<std::string> saved, disk.Get(kSavedPlaceKey));
+  ASSIGN_OR_RETURN(SavedPlace place, saved ? DecodePlace(*saved) : SavedPlace());
+  place.stream.cursor.stream = stream;
   return place;
 }
 

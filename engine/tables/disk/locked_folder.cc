@@ -46,8 +46,14 @@ absl::Status RemoveWhole(const std::filesystem::path& path) {
 
 }  // namespace
 
-LockedFolder LockedFolder::Of(const std::string& directory, StreamId stream) {
-  return {directory + "/" + std::string(kFolderPrefix) + std::to_string(Raw(stream)), false};
+std::string LockedFolder::NameOf(StreamId stream, std::optional<std::uint64_t> functions) {
+  return std::string(kFolderPrefix) + std::to_string(Raw(stream)) +
+         (functions ? "-" + ToHex(*functions) : "");
+}
+
+LockedFolder LockedFolder::Of(const std::string& directory, StreamId stream,
+                              std::uint64_t functions) {
+  return {directory + "/" + NameOf(stream, functions), false};
 }
 
 LockedFolder LockedFolder::Temporary(const std::string& directory) {
@@ -55,17 +61,46 @@ LockedFolder LockedFolder::Temporary(const std::string& directory) {
           true};
 }
 
-void LockedFolder::RemoveUnlocked(const std::string& directory) {
+void LockedFolder::RemoveUnlocked(const std::string& directory, const std::set<std::string>& kept) {
   for (const auto& path :
        EntriesOfFolder(directory).value_or(std::vector<std::filesystem::path>())) {
     LockedFolder folder(path, false);
-    if (path.filename().string().starts_with(kFolderPrefix) && folder.Lock().ok()) {
-      const absl::Status removed = RemoveWhole(path);
-      Log(removed.ok() ? Severity::kInfo : Severity::kWarning,
-          "removing the folder of a table that is not on disk any more",
-          {{"folder", folder.path()}, {"result", removed.ToString()}});
+    const std::string name = path.filename();
+    if (name.starts_with(kFolderPrefix) && !kept.contains(name) && folder.Lock().ok()) {
+      folder.RemoveAndLog("neither this build nor the previous one uses it");
     }
   }
+}
+
+std::vector<LockedFolder> LockedFolder::LockOthers() const {
+  const std::filesystem::path own = path_;
+  const std::string name = own.filename();
+  const std::string of_stream = name.substr(0, name.rfind('-') + 1);
+  std::vector<LockedFolder> others;
+  for (const auto& path :
+       EntriesOfFolder(own.parent_path()).value_or(std::vector<std::filesystem::path>())) {
+    LockedFolder other(path, false);
+    if (!is_temporary_ && path.filename() != name &&
+        (path.filename().string() + "-").starts_with(of_stream) && other.Lock().ok()) {
+      others.push_back(std::move(other));
+    }
+  }
+  return others;
+}
+
+void LockedFolder::MakeRoom(std::uint64_t bytes) const {
+  std::error_code error;
+  if (std::filesystem::space(std::filesystem::path(path_).parent_path(), error).available < bytes) {
+    for (const LockedFolder& other : LockOthers()) {
+      other.RemoveAndLog("the disk is full");
+    }
+  }
+}
+
+void LockedFolder::RemoveAndLog(std::string_view why) const {
+  const absl::Status removed = RemoveWhole(path_);
+  Log(removed.ok() ? Severity::kInfo : Severity::kWarning, "removing the folder of a table",
+      {{"folder", path_}, {"why", why}, {"result", removed.ToString()}});
 }
 
 LockedFolder::~LockedFolder() {

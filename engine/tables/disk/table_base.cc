@@ -47,12 +47,12 @@ class DiskPage {
 
 absl::StatusOr<std::shared_ptr<const TableBase>> TableBase::Load(
     TableSpecPtr table, std::shared_ptr<const DiskSnapshot> disk,
-    std::shared_ptr<FolderStatus> status) {
+    std::shared_ptr<FolderStatus> status, const std::vector<std::size_t>& saved_slots) {
   auto base = std::make_shared<TableBase>();
   for (const bool is_index : {false, true}) {
     const std::size_t slots = is_index ? table->indexes.size() : 1 + table->derived.size();
     for (std::size_t slot = 0; slot < slots; ++slot) {
-      PartKeys keys(*table, {is_index, slot});
+      PartKeys keys(*table, {is_index, is_index || saved_slots.empty() ? slot : saved_slots[slot]});
       ASSIGN_OR_RETURN(Fences fences, Fences::Load(*disk, keys.All()));
       (is_index ? base->indexes : base->tables).push_back({std::move(keys), std::move(fences)});
     }

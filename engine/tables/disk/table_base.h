@@ -15,10 +15,11 @@ struct TableBase final : RowSource {
     Fences fences;
   };
 
-  // Blocks, and fails as the snapshot does.
+  // Blocks, and fails as the snapshot does. A store of other declarations needs `saved_slots`,
+  // which has the slot that each table has there.
   static absl::StatusOr<std::shared_ptr<const TableBase>> Load(
       TableSpecPtr table, std::shared_ptr<const DiskSnapshot> disk,
-      std::shared_ptr<FolderStatus> status);
+      std::shared_ptr<FolderStatus> status, const std::vector<std::size_t>& saved_slots = {});
 
   absl::StatusOr<TableRowPtr> Find(std::size_t slot, std::string_view key) const override;
   absl::Status Walk(TablePart part, OptionalIndexKey index_key, const Range& range,

@@ -2,33 +2,15 @@
 
 #include <algorithm>
 
-#include <absl/strings/str_format.h>
-
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
 #include "engine/tables/disk/disk_tables.h"
+#include "engine/tables/disk/earlier_folder.h"
 #include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
 namespace {
-
-std::vector<Stream> DeclarationsOf(const TableSpec& table) {
-  std::vector<Stream> all = {table.stream};
-  all.insert(all.end(), table.derived.begin(), table.derived.end());
-  all.insert(all.end(), table.indexes.begin(), table.indexes.end());
-  return all;
-}
-
-std::string WhyFunctionsDiffer(const TableSpec& table) {
-  std::string why = "it was written with other declarations or versions";
-  for (const Stream& one : DeclarationsOf(table)) {
-    if (LacksVersion(one)) {
-      return why + ", or by another build, and " + one.name() + " has no version for other builds";
-    }
-  }
-  return why;
-}
 
 bool HasRefusedRecord(const TableImage& image) {
   return !image.stopped.empty() || !std::ranges::all_of(image.derived_faults, &absl::Status::ok);
@@ -38,8 +20,8 @@ bool HasRefusedRecord(const TableImage& image) {
 
 TableFolder::TableFolder(TableSpecPtr table, std::uint64_t build, LockedFolder folder)
     : table_(std::move(table)),
-      functions_(HashOfFunctions(absl::StrFormat("%d %d", kDiskFormat, Raw(table_->stream.id())),
-                                 DeclarationsOf(*table_), build)),
+      build_(build),
+      functions_(FunctionsOf(*table_, build)),
       folder_(std::move(folder)) {}
 
 // A program may end before its repair, and would then meet the same damage in every run.
@@ -49,6 +31,15 @@ TableFolder::~TableFolder() {
     store_ = nullptr;
     folder_.RemoveFiles().IgnoreError();
   }
+  MakeRoomAfter(status_->fault());
+}
+
+// A quick rollback is worth less than a table that works. Merging the files can need their size
+// again, and a flush at most the memory.
+void TableFolder::MakeRoomAfter(const absl::Status& fault) const {
+  if (DiskFaultOf(fault) == DiskFault::kOutage) {
+    folder_.MakeRoom(status_->file_bytes + table_->disk->memory);
+  }
 }
 
 absl::StatusOr<SavedPlace> TableFolder::Open(Projection::IsUsable is_usable) {
@@ -57,6 +48,7 @@ absl::StatusOr<SavedPlace> TableFolder::Open(Projection::IsUsable is_usable) {
   if (!fault.ok()) {
     store_ = nullptr;  // It may still show a batch that it has failed to write.
   }
+  MakeRoomAfter(fault);
   absl::StatusOr<SavedPlace> place = DiskFaultOf(fault) == DiskFault::kDamage ? fault : Read();
   if (DiskFaultOf(place.status()) == DiskFault::kDamage) {
     return OpenEmpty(MessageOf(place.status()));
@@ -66,11 +58,29 @@ absl::StatusOr<SavedPlace> TableFolder::Open(Projection::IsUsable is_usable) {
     return place;
   }
   if (!GUARD("disk.same-functions", place->functions == functions_)) {
-    return OpenEmpty(place->functions == 0 ? "a function had refused a record"
-                                           : WhyFunctionsDiffer(*table_));
+    return OpenEmpty("a function had refused a record, or a copy of its rows had ended early");
   }
-  ASSIGN_OR_RETURN(const bool is_used, is_usable(place->stream.cursor));
-  return is_used ? place : OpenEmpty("the journal does not confirm its records");
+  return KeepIfUsable(*std::move(place), is_usable);
+}
+
+absl::StatusOr<SavedPlace> TableFolder::KeepIfUsable(SavedPlace place,
+                                                     Projection::IsUsable is_usable) {
+  const TableImage saved = ImageOfBase(base_, place);
+  const bool is_own = place.build == build_;
+  ASSIGN_OR_RETURN(const bool is_used, is_usable(place.stream.cursor, is_own ? nullptr : &saved));
+  if (DiskFaultOf(status_->fault()) == DiskFault::kOutage) {
+    return status_->fault();
+  }
+  if (!is_used) {
+    status_->TakeFault().IgnoreError();
+    return OpenEmpty("the journal does not confirm its rows");
+  }
+  if (!is_own) {
+    place.build = build_;
+    RETURN_IF_ERROR(status_->Note(store_->Write(
+        {{DiskChange::Kind::kPut, std::string(kSavedPlaceKey), EncodePlace(place)}})));
+  }
+  return place;
 }
 
 absl::StatusOr<SavedPlace> TableFolder::Read() {
@@ -79,9 +89,7 @@ absl::StatusOr<SavedPlace> TableFolder::Read() {
     ASSIGN_OR_RETURN(store_, table_->disk->open(folder_.path()));
   }
   ASSIGN_OR_RETURN(base_, TableBase::Load(table_, store_->Snapshot(), status_));
-  ASSIGN_OR_RETURN(const std::optional<std::string> saved, base_->disk->Get(kSavedPlaceKey));
-  ASSIGN_OR_RETURN(SavedPlace place, saved ? DecodePlace(*saved) : SavedPlace());
-  place.stream.cursor.stream = table_->stream.id();
+  ASSIGN_OR_RETURN(SavedPlace place, ReadPlace(*base_->disk, table_->stream.id()));
   place.index_faults.resize(table_->indexes.size());
   status_->file_bytes = store_->file_bytes();
   return place;
@@ -102,9 +110,12 @@ absl::StatusOr<SavedPlace> TableFolder::OpenEmpty(std::string_view why) {
   return place;
 }
 
-void TableFolder::StartFlush(std::shared_ptr<const TableImage> frozen, const SavedStream& stream) {
-  const bool is_reusable = GUARD("disk.not-after-refusal", !HasRefusedRecord(*frozen));
-  SavedPlace place{is_reusable ? functions_ : 0, stream, frozen->index_faults};
+void TableFolder::StartFlush(std::shared_ptr<const TableImage> frozen, const SavedStream& stream,
+                             bool has_all_rows) {
+  const bool is_reusable = GUARD("disk.not-after-refusal", !HasRefusedRecord(*frozen)) &&
+                           GUARD("disk.whole-copy", has_all_rows);
+  SavedPlace place{is_reusable ? functions_ : 0, stream, frozen->index_faults, build_,
+                   FunctionsOfEachTable(*table_, build_)};
   has_flush_ended_ = false;
   thread_ = Thread("flush", [this, frozen = std::move(frozen), place = std::move(place)] {
     Flush(*frozen, place);

@@ -22,13 +22,14 @@ class TableFolder {
   ~TableFolder();
 
   // Returns the place of the rows in the folder. It empties the folder first if that is damaged, of
-  // other functions, or at a place that `is_usable` refuses. Blocks. Fails as `is_usable` does, and
-  // with a DiskFaultError.
+  // other functions, or refused by `is_usable`. Blocks. Fails as `is_usable` does, and with a
+  // DiskFaultError.
   absl::StatusOr<SavedPlace> Open(Projection::IsUsable is_usable);
 
   // `stream` says which records `frozen` has. REQUIRES: its layer lies on base(), and the last
-  // flush has ended.
-  void StartFlush(std::shared_ptr<const TableImage> frozen, const SavedStream& stream);
+  // flush has ended. Unless `has_all_rows`, no Open uses the result.
+  void StartFlush(std::shared_ptr<const TableImage> frozen, const SavedStream& stream,
+                  bool has_all_rows);
   // Returns whether a flush has made a new base since the last call. It waits for one only with
   // `waits`. A flush that fails leaves a fault in the status.
   bool EndFlush(bool waits);
@@ -36,14 +37,19 @@ class TableFolder {
   const BasePtr& base() const { return base_; }
   const std::shared_ptr<FolderStatus>& status() const { return status_; }
   bool is_temporary() const { return folder_.is_temporary(); }
+  std::vector<LockedFolder> LockOthers() const { return folder_.LockOthers(); }
 
  private:
   // Opens the store unless it is open, and reads its base.
   absl::StatusOr<SavedPlace> Read();
   absl::StatusOr<SavedPlace> OpenEmpty(std::string_view why);
+  // Works as Open, for the rows at `place`.
+  absl::StatusOr<SavedPlace> KeepIfUsable(SavedPlace place, Projection::IsUsable is_usable);
+  void MakeRoomAfter(const absl::Status& fault) const;
   void Flush(const TableImage& frozen, const SavedPlace& place);
 
   const TableSpecPtr table_;
+  const std::uint64_t build_;
   const std::uint64_t functions_;  // As in SavedPlace.
   const std::shared_ptr<FolderStatus> status_ = std::make_shared<FolderStatus>();
   LockedFolder folder_;

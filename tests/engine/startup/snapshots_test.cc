@@ -80,6 +80,16 @@ class LibrarySnapshotTest : public LibraryTest {
     return count;
   }
 
+  int CountFilesWith(const std::string& text, const std::string& cache = "cache") const {
+    int count = 0;
+    for (const auto& file : std::filesystem::directory_iterator(directory->path() + "/" + cache)) {
+      std::stringstream bytes;
+      bytes << std::ifstream(file.path()).rdbuf();
+      count += bytes.view().find(text) == std::string::npos ? 0 : 1;
+    }
+    return count;
+  }
+
   void RemoveFiles(const std::string& prefix) const {
     for (const auto& file : std::filesystem::directory_iterator(directory->path() + "/cache")) {
       if (file.path().filename().string().starts_with(prefix)) {
@@ -118,7 +128,8 @@ TEST_F(LibrarySnapshotTest, BuildsThatOptInShareTheStatesOfOneVersion) {
   EXPECT_EQ(AddTo(Accounts(1)), 1);
   EXPECT_EQ(AddTo(Accounts(10, shared)), 20) << "nobody has vouched for the former version";
   const support::AnotherBuild next;
-  EXPECT_EQ(AddTo(Accounts(100, shared)), 120);
+  EXPECT_EQ(AddTo(Accounts(10, shared)), 30);
+  EXPECT_THAT(support::LogLines(), testing::Contains(HasSubstr("folded a sample")));
   shared.version = 2;
   EXPECT_EQ(AddTo(Accounts(100, shared)), 400);
 }
@@ -144,9 +155,10 @@ TEST_F(LibrarySnapshotTest, OnlyABuildThatOptsInLoadsTheStatesOfAReleasedSnapsho
     const support::ProcessOptions tar = {
         .argv = {"tar", "--no-same-owner", "-xf", archive, "-C", copy->path()}};
     ASSERT_EQ(support::RunProcess(tar, support::Soon()).value().err, "");
-    // Only a loaded state is 1.
+    // Only a loaded state is 1, and the sample takes it for a folded one.
     const StateCodec<int> codec = {.save = [](int) { return ""; },
                                    .load = [](std::string_view) { return 1; },
+                                   .equal = [](int, int) { return true; },
                                    .reuse_across_builds = opts_in};
     const auto keep = [](int state, const Record&) { return state; };
     const auto zero = [](const Record&) { return 0; };
@@ -301,10 +313,11 @@ TEST_F(LibrarySnapshotTest, TheDirectoryNamesTheStoreEvenWithoutASnapshot) {
   EXPECT_THAT(Open({limits}).status(), StatusIs(StatusCode::kFailedPrecondition));
 }
 
-TEST_F(LibrarySnapshotTest, ASnapshotWithATableThatIsNoLongerDeclaredIsRemoved) {
+TEST_F(LibrarySnapshotTest, NoSnapshotKeepsAStateTableThatIsNoLongerDeclared) {
   ASSERT_OK(Commit(*Open({Accounts(1), limits}).value(), {limits.Put("person", "1")}));
+  ASSERT_EQ(CountFilesWith("person"), 1);
   const auto opened = Open({Accounts(1)}).value();
-  EXPECT_EQ(CountFiles("snapshot-main-"), 0);
+  EXPECT_EQ(CountFilesWith("person"), 0);
 }
 
 TEST_F(LibrarySnapshotTest, ExpectStoreMovesAProcessToAnotherStore) {
@@ -336,10 +349,9 @@ TEST_F(LibrarySnapshotTest, APurgeRemovesTheSnapshotsOfALostHistoryInEveryProces
   EXPECT_EQ(CountFiles("lost-"), 0);
 
   const auto absent = Open({limits}, "absent").value();
-  const std::string last_of_lost_history = SnapshotDirectory::NameOf("main", Tx{9});
   for (const char* cache : {"running", "absent"}) {
     EXPECT_TRUE(support::WaitFor(
-        [&] { return CountFiles(last_of_lost_history, cache) + CountFiles("lost-", cache) == 0; },
+        [&] { return CountFilesWith("person", cache) + CountFiles("lost-", cache) == 0; },
         Deadline::After(std::chrono::seconds(15))))
         << cache;
   }

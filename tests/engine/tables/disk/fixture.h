@@ -114,6 +114,17 @@ class OnDiskTest : public testing::Test {
         .value();
   }
 
+  std::vector<std::string> PathsInCache(std::string_view start) const {
+    std::vector<std::string> paths;
+    for (const auto& entry : std::filesystem::directory_iterator(cache)) {
+      if (entry.path().filename().string().starts_with(start)) {
+        paths.push_back(entry.path());
+      }
+    }
+    return paths;
+  }
+  std::vector<std::string> Folders() const { return PathsInCache("halo-table-1"); }
+
   std::uint64_t LastTx() const {
     return std::stoull(support::SqlValue(url, "select max(tx) from halo_journal").value());
   }
@@ -133,7 +144,6 @@ class OnDiskTest : public testing::Test {
   const std::unique_ptr<support::PrivateDirectory> directory =
       support::PrivateDirectory::Make().value();
   std::string cache = directory->path() + "/cache";
-  const std::string folder = cache + "/halo-table-1";
   std::shared_ptr<FakeDisk> disk = std::make_shared<FakeDisk>();  // Null stands for RocksDB.
   Setup setup;
   const Tickets tickets;

@@ -90,20 +90,24 @@ TEST_F(ResumingTest, TheFunctionOfAnImportReadsRowsThatLieOnDisk) {
   EXPECT_OK(importer->Commit());
 }
 
-TEST_F(ResumingTest, AnotherBuildResumesOnlyIfAllFunctionsHaveEqualVersions) {
-  ASSERT_OK(Fill(*OpenInMemory(tickets), tickets, 10));
+TEST_F(ResumingTest, AnotherBuildResumesOnlyIfAllTablesHaveEqualVersions) {
+  ASSERT_OK(Fill(*OpenInMemory(tickets), tickets, 400));
   const auto folds_of_next = [&](const TicketRules& first, const TicketRules& next) {
+    store.reset();
+    std::filesystem::remove_all(cache);
     Restart(Tickets(first));
     store.reset();
     const support::AnotherBuild another;
     return Restart(Tickets(next));
   };
   const TicketRules versioned{.version = 1, .index_version = 1};
-  EXPECT_EQ(folds_of_next(versioned, versioned), 0);
-  EXPECT_EQ(folds_of_next({}, {}), 10);
-  EXPECT_EQ(folds_of_next(versioned, {.version = 2, .index_version = 1}), 10);
-  EXPECT_EQ(folds_of_next({.version = 1}, {.version = 1, .digit_prefix = "d"}), 10);
-  EXPECT_EQ(folds_of_next(versioned, {.version = 1, .index_version = 2, .digit_prefix = "d"}), 10);
+  EXPECT_EQ(folds_of_next(versioned, versioned), 300) << "that is only the sample";
+  EXPECT_EQ(folds_of_next({}, {}), 400);
+  EXPECT_EQ(folds_of_next(versioned, {.version = 2, .index_version = 1}), 400);
+  EXPECT_EQ(folds_of_next({.version = 1}, {.version = 1, .digit_prefix = "d"}), 300);
+  EXPECT_EQ(folds_of_next(versioned, {.version = 1, .index_version = 2, .digit_prefix = "d"}), 300);
+  EXPECT_GT(folds_of_next(versioned, {.version = 1, .index_version = 1, .digit_prefix = "d"}), 400)
+      << "the sample shows that an index has changed without its version";
 }
 
 TEST_F(ResumingTest, ARestoreReplaysOnlyIfAFlushHasALostRecord) {
@@ -189,8 +193,7 @@ TEST_F(ResumingTest, ATableMovesBetweenMemoryAndDisk) {
   store.reset();
   ASSERT_OK_AND_ASSIGN(store, Store::Open(url, tickets.All(), {.snapshot_dir = cache}));
   ExpectAnswersOfMemory(tickets);
-  EXPECT_FALSE(std::filesystem::exists(folder));
-  EXPECT_EQ(Restart(tickets), 100);
+  EXPECT_EQ(Restart(tickets), 0) << "the folder has stayed for a rollback";
 }
 
 TEST_F(ResumingTest, AFolderWithAStoppedKeyIsFlushedButNotReused) {
@@ -208,6 +211,11 @@ TEST_F(ResumingTest, AFolderWithAStoppedKeyIsFlushedButNotReused) {
   EXPECT_THAT(store->Read(strict.table, "bad"),
               StatusIs(StatusCode::kDataLoss, HasSubstr("thirteen")));
   EXPECT_EQ(Restart(mended), 201);
+
+  store.reset();
+  std::filesystem::remove_all(cache);
+  ASSERT_OK(Open(strict));
+  EXPECT_EQ(Restart(Tickets({.version = 1, .index_version = 2})), 201) << "nor is it copied";
 }
 
 TEST_F(ResumingTest, DamageBeforeTheFoldersPlaceIsFoundAndStopsTheStream) {
@@ -218,6 +226,7 @@ TEST_F(ResumingTest, DamageBeforeTheFoldersPlaceIsFoundAndStopsTheStream) {
   ASSERT_OK(support::Sql(url,
                          "set session_replication_role = replica; update halo_journal "
                          "set record = '9 x' where stream_id = 1 and position = 5"));
+  ASSERT_TRUE(std::filesystem::remove(cache + "/halo-verified-main"));
   ASSERT_OK(Open(tickets));
   EXPECT_TRUE(support::WaitFor([&] { return absl::IsDataLoss(store->Health().ready); },
                                Deadline::After(std::chrono::seconds(20))));

@@ -20,7 +20,7 @@ TEST_F(RocksDbTest, NoDamagedFileGivesAWrongAnswer) {
   for (int round = 0; round < 12 && !HasFailure(); ++round) {
     store.reset();
     std::vector<fs::path> files;
-    for (const auto& entry : fs::directory_iterator(folder)) {
+    for (const auto& entry : fs::directory_iterator(Folders().at(0))) {
       // Each second round takes a file with rows, because the others are more.
       if (entry.file_size() > 0 && (round % 2 == 0 || entry.path().extension() == ".sst")) {
         files.push_back(entry);
@@ -48,7 +48,7 @@ TEST_F(RocksDbTest, AProgramThatEndsAfterDamageFindsItMendedInItsNextRun) {
   ASSERT_OK(Open(tickets));
   ASSERT_OK(Fill(*store, tickets, 1000));
   store.reset();
-  for (const auto& file : fs::directory_iterator(folder)) {
+  for (const auto& file : fs::directory_iterator(Folders().at(0))) {
     if (file.path().extension() == ".sst") {
       std::fstream(file.path()).seekp(static_cast<std::streamoff>(file.file_size() / 3))
           << "damage";
@@ -72,7 +72,7 @@ TEST_F(RocksDbTest, AFolderThatVanishesIsMadeAgain) {
   } while (raced);
   ASSERT_OK(Fill(*store, tickets, 200, 200));
   ExpectAnswersOfMemory(tickets);
-  EXPECT_TRUE(fs::exists(folder + "/CURRENT"));
+  EXPECT_TRUE(fs::exists(Folders().at(0) + "/CURRENT"));
 }
 
 TEST_F(RocksDbTest, AFullFileSystemLosesNoWrite) {
@@ -122,7 +122,7 @@ TEST_F(RocksDbTest, AWorkerThatIsForkedAfterAStoreWasClosedFlushesAndCompacts) {
     }
     const auto is_merged = [this] {
       const auto has_rows = [](const fs::path& file) { return file.extension() == ".sst"; };
-      return std::ranges::count_if(fs::directory_iterator(folder), has_rows) < 16;
+      return std::ranges::count_if(fs::directory_iterator(Folders().at(0)), has_rows) < 16;
     };
     EXPECT_TRUE(support::WaitFor(is_merged, support::Soon()));
     ExpectAnswersOfMemory(tickets);
