@@ -11,17 +11,18 @@ namespace {
 class CopiedImage final : public ProjectionImage {
  public:
   CopiedImage(SnapshotReader& reader, const SavedStream& saved, bool is_kept)
-      : reader_(reader), saved_(saved), is_kept_(is_kept) {}
+      : reader_(&reader), saved_(saved), is_kept_(is_kept) {}
 
   std::uint64_t StateDigest() const override { return is_kept_ ? saved_.state_digest : 0; }
   absl::Status Save(const StatePartSink& sink) const override {
-    return reader_.ReadStream(saved_.cursor.stream, [&](std::string_view part) {
+    SnapshotReader& reader = *reader_;
+    return reader.ReadStream(saved_.cursor.stream, [&](std::string_view part) {
       return is_kept_ ? sink(part) : absl::OkStatus();
     });
   }
 
  private:
-  SnapshotReader& reader_;
+  SnapshotReader* const reader_;
   const SavedStream saved_;
   const bool is_kept_;
 };

@@ -2,6 +2,8 @@
 
 #include <sstream>
 
+#include "engine/person_keys.h"
+#include "engine/startup/snapshot.h"
 #include "tests/engine/tables/disk/fixture.h"
 #include "tests/support/another_build.h"
 #include "tests/support/process.h"
@@ -346,10 +348,16 @@ TEST_F(BuildsTest, AReleasedFolderIsCopiedAndGoesWithTheBuildAfter) {
   };
   const EventTable<std::string> table(2, "tickets", replace, codec(3));
   const std::vector<Stream> streams = {
-      table, UniqueIndex<std::string>(table, "by-title", text, 1),
+      table, PersonKeys(3, "person-keys"), UniqueIndex<std::string>(table, "by-title", text, 1),
       Index<std::string>(table, "by-due", text, 1),
       DerivedTable<std::string>(table, "edits", text, replace, codec(1))};
+  const auto has_keys = [this] {
+    const auto snapshots = SnapshotDirectory::Open(cache).value();
+    const auto header = snapshots.ReadHeader(SnapshotDirectory::NameOf("main", Tx{0x23})).value();
+    return header.streams.at(2).fold_version != kSavedElsewhere;
+  };
   for (const char* build : {kBuildA, kBuildB}) {
+    EXPECT_EQ(has_keys(), build == std::string_view(kBuildA)) << "no erasure would reach them";
     EXPECT_THAT(PathsInCache("halo-table-2"), Contains(cache + "/halo-table-2"));
     const support::AnotherBuild loaded(build);
     ASSERT_OK(Store::Open(directory->path() + "/library/files/data", streams,
