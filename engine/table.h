@@ -190,7 +190,8 @@ struct StateCodec {
   std::function<bool(const State&, const State&)> equal{};
   // By default only the build that saved the states loads them, and any other build replays the
   // table. With this, all builds that set it and have the same `version` load them. You must then
-  // raise `version` whenever the table's function or this codec changes.
+  // raise `version` whenever the table's function or this codec changes. Another build folds a
+  // sample of an EventTable's keys again at Open, and replays the table if one differs.
   bool reuse_across_builds = false;
 };
 
