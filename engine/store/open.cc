@@ -103,15 +103,15 @@ absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& o
   Runtime& runtime = core->runtime();
   runtime.roster().SetHost(ProcessName());
   runtime.clock().Confirm(options.confirmed_time);
-  if (Snapshots* snapshots = runtime.snapshots()) {
-    RETURN_IF_ERROR(core->build_files().RemoveOlder(*snapshots));
-  }
   runtime.heartbeat().WaitForFirst(Deadline::After(kFirstHeartbeatTimeout));
   const Retentions retentions = DefaultRetentions(catalogue);
   ASSIGN_OR_RETURN(const ImportEnd imported,
                    ImportEnd::Read(engine->key_value(), Deadline::After(kImportEndTimeout)));
   RETURN_IF_ERROR(core->releases().Join(imported.at));
   RETURN_IF_ERROR(core->unique_indexes().Join());
+  if (Snapshots* snapshots = runtime.snapshots()) {
+    RETURN_IF_ERROR(core->build_files().RemoveOlder(*snapshots));
+  }
   Compaction& compaction =
       runtime.StartMaintenance({.retentions = retentions,
                                 .named = NamedRetentions(core->streams()),
