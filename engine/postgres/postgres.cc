@@ -89,7 +89,7 @@ class PostgresEngine final : public Engine {
                  kLifetimeInPauses * options.streak_pause),
         key_value_(statements_, pool_, lives_, options.request_timeout),
         leases_(statements_, pool_, lives_),
-        presence_(statements_, pool_, lives_, journal_.guesser()),
+        presence_(catalogue_, statements_, pool_, lives_, journal_.guesser()),
         budgets_(MakeBudgets(statements_, pool_, lives_, options.request_timeout)) {}
 
   Journal& journal() override { return journal_; }

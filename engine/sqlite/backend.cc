@@ -111,9 +111,8 @@ class FileEngine final : public Engine {
   sqlite::SqliteJournal journal_;
 };
 
-}  // namespace
-
-absl::StatusOr<std::unique_ptr<Engine>> Open(const Catalogue& catalogue, Options options) {
+absl::StatusOr<std::unique_ptr<Engine>> OpenForWriting(const Catalogue& catalogue, Options options,
+                                                       bool renames) {
   if (!options.on_fatal) {
     options.on_fatal = [](const absl::Status&) { std::_Exit(EXIT_FAILURE); };
   }
@@ -133,16 +132,29 @@ absl::StatusOr<std::unique_ptr<Engine>> Open(const Catalogue& catalogue, Options
     Log(Severity::kWarning, warning, {{"advice", sqlite::kWalResetAdvice}});
   }
   RETURN_IF_ERROR(writer->Run("begin immediate"));
+  ASSIGN_OR_RETURN(const std::vector<Renaming> renamings,
+                   sqlite::RenameEmptyStreams(*writer, renames ? catalogue : Catalogue()));
   ASSIGN_OR_RETURN(Catalogue merged, sqlite::MergeCatalogue(*writer, catalogue));
   RETURN_IF_ERROR(sqlite::RaiseFormat(*writer, sqlite::kCurrentFormat).status());
   // The head mark reports a loss only once.
   RETURN_IF_ERROR(files.lost_streams > 0 ? sqlite::MarkAsBackup(*writer) : absl::OkStatus());
   RETURN_IF_ERROR(writer->Run("commit"));
+  LogRenamings(renamings);
   ASSIGN_OR_RETURN(files.mark, sqlite::OpenMark(files.directory, merged.size()));
   auto engine =
       std::make_unique<FileEngine>(std::move(files), std::move(writer), std::move(merged), options);
   RETURN_IF_ERROR(engine->journal().Refresh(Deadline::Infinite()));
   return engine;
+}
+
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<Engine>> Open(const Catalogue& catalogue, Options options) {
+  return OpenForWriting(catalogue, std::move(options), /*renames=*/false);
+}
+
+absl::StatusOr<std::unique_ptr<Engine>> OpenAndRename(const Catalogue& catalogue, Options options) {
+  return OpenForWriting(catalogue, std::move(options), /*renames=*/true);
 }
 
 absl::StatusOr<std::unique_ptr<Engine>> OpenReadOnly(const std::string& dir) {

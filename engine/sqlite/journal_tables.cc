@@ -43,6 +43,24 @@ absl::StatusOr<Catalogue> MergeCatalogue(Connection& connection, const Catalogue
   return stored;
 }
 
+absl::StatusOr<std::vector<Renaming>> RenameEmptyStreams(Connection& connection,
+                                                         const Catalogue& wanted) {
+  ASSIGN_OR_RETURN(const Catalogue stored, ReadCatalogue(connection));
+  ASSIGN_OR_RETURN(std::vector<Renaming> renamings, FindRenamings(stored, wanted));
+  for (const Renaming& renaming : renamings) {
+    const StreamSpec& spec = renaming.wanted;
+    ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, ReadTails(connection, {spec}));
+    if (!GUARD("sqlite.renames-empty", tails.front().position == Position::kBeforeFirst &&
+                                           tails.front().floor == Floor())) {
+      return RenamingWithRowsError(renaming);
+    }
+    RETURN_IF_ERROR(connection.Run(
+        "update halo_streams set name = cast(? as text), keyed = ? where stream_id = ?",
+        {spec.name, Signed(spec.keyed), Signed(spec.id)}));
+  }
+  return renamings;
+}
+
 absl::StatusOr<std::vector<StreamTail>> ReadTails(Connection& connection,
                                                   const Catalogue& catalogue) {
   std::vector<StreamTail> tails;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "engine/backend/append_check.h"
+#include "engine/backend/renaming.h"
 #include "engine/sqlite/connection.h"
 
 namespace engine::sqlite::inline libhalo {
@@ -15,6 +16,10 @@ absl::StatusOr<Catalogue> ReadCatalogue(Connection& connection);
 // Adds the missing streams, and returns them with those that only the store knows. Fails with
 // kFailedPrecondition if a stream has another name or number there.
 absl::StatusOr<Catalogue> MergeCatalogue(Connection& connection, const Catalogue& wanted);
+// Gives each stream the name that `wanted` has for its number. Fails with kFailedPrecondition if
+// such a stream has had a row. Roll the transaction back then.
+absl::StatusOr<std::vector<Renaming>> RenameEmptyStreams(Connection& connection,
+                                                         const Catalogue& wanted);
 
 absl::StatusOr<std::vector<StreamTail>> ReadTails(Connection& connection,
                                                   const Catalogue& catalogue);

@@ -2,10 +2,12 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/backend/renaming.h"
 #include "engine/base/guard.h"
 #include "engine/memory/memory.h"
 #include "engine/postgres/admin/inspect.h"
 #include "engine/postgres/admin/loader.h"
+#include "engine/postgres/admin/rename.h"
 #include "engine/postgres/migrate.h"
 #include "engine/postgres/postgres.h"
 #include "engine/sqlite/backend.h"
@@ -83,14 +85,18 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenBackendAt(const std::string& where,
     // If this fails, the store is new, or Open reports the cause.
     const Catalogue stored = file::ReadCatalogue(where).value_or(Catalogue());
     RETURN_IF_ERROR(CheckSameProgram(stored, catalogue));
-    return file::Open(WithStoredReleases(catalogue, stored),
+    return file::OpenAndRename(WithStoredReleases(catalogue, stored),
                       {.dir = where, .clock = options.clock});
   }
   ASSIGN_OR_RETURN(const postgres::Options database, PostgresOptionsOf(where, options));
   ASSIGN_OR_RETURN(const Catalogue stored, postgres::ReadCatalogue(database));
   RETURN_IF_ERROR(CheckSameProgram(stored, catalogue));
+  ASSIGN_OR_RETURN(const std::vector<Renaming> renamings, FindRenamings(stored, catalogue));
   if (options.migrate) {
     RETURN_IF_ERROR(postgres::Migrate(database).status());
+  }
+  if (!renamings.empty()) {
+    RETURN_IF_ERROR(postgres::RenameEmptyStreams(database, catalogue));
   }
   return postgres::Open(WithStoredReleases(catalogue, stored), database);
 }

@@ -11,7 +11,8 @@ namespace engine::inline libhalo {
 // Gives a store in this process the machine's clock, unless it has one. OpenBackendAt needs that.
 StoreOptions WithClockOf(const std::string& where, StoreOptions options);
 
-// Works as Store::Open describes, and adds the streams of `catalogue` that the store lacks.
+// Works as Store::Open describes. It adds the streams of `catalogue` that the store lacks, and
+// gives empty ones their names from there.
 absl::StatusOr<std::shared_ptr<Engine>> OpenBackendAt(const std::string& where,
                                                       const Catalogue& catalogue,
                                                       const StoreOptions& options);

@@ -64,6 +64,7 @@ class OrderedStreams {
     RETURN_IF_ERROR(are_named_ ? absl::OkStatus() : AddStreamsOfEvents(store.journal(), tails));
     std::vector<FollowedWalk> walks;
     for (auto& [id, stream] : streams_) {
+      RETURN_IF_ERROR(CheckNotRenamed(store.catalogue(), stream.spec));
       const engine::Checkpoint after = checkpoint_.Of(id);
       if (after == engine::Checkpoint()) {
         stream.began_below = TailOf(tails, id).floor;

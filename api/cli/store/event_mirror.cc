@@ -126,6 +126,7 @@ class EventMirror {
     // Another mirror may have got further while this one waited for its turn.
     ASSIGN_OR_RETURN(const auto ends, store_.Tails());
     for (const auto& [name, spec] : streams_) {
+      RETURN_IF_ERROR(CheckNotRenamed(store_.catalogue(), spec));
       RETURN_IF_ERROR(FindPlace(spec, TailOf(ends, spec.id).floor, tables, mirrored));
     }
     ASSIGN_OR_RETURN(bool is_current, AddRows(ends, tables, mirrored));

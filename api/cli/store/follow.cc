@@ -54,18 +54,32 @@ absl::Status FollowedStore::Follow(absl::FunctionRef<absl::Status()> read,
   return absl::OkStatus();
 }
 
+// A new connection is refused if a stream has been renamed since the store was opened.
+absl::StatusOr<std::vector<engine::StreamTail>> FollowedStore::ReadTails() {
+  auto tails = engine::postgres::TailsOfStoredStreams(journal(), engine::Deadline::Infinite());
+  if (!absl::IsFailedPrecondition(tails.status())) {
+    return tails;
+  }
+  RETURN_IF_ERROR(Open());
+  return engine::postgres::TailsOfStoredStreams(journal(), engine::Deadline::Infinite());
+}
+
 absl::StatusOr<std::vector<engine::StreamTail>> FollowedStore::Tails() {
   while (true) {
-    ASSIGN_OR_RETURN(
-        std::vector<engine::StreamTail> tails,
-        engine::postgres::TailsOfStoredStreams(journal(), engine::Deadline::Infinite()));
+    ASSIGN_OR_RETURN(std::vector<engine::StreamTail> tails, ReadTails());
     std::set<engine::StreamId> unknown;
+    bool has_first_record = false;
     for (const engine::StreamTail& tail : tails) {
+      if (tail.position == engine::Position::kBeforeFirst) {
+        empty_.insert(tail.stream);
+      } else if (empty_.erase(tail.stream) > 0) {
+        has_first_record = true;
+      }
       if (std::ranges::count(catalogue(), tail.stream, &engine::StreamSpec::id) == 0) {
         unknown.insert(tail.stream);
       }
     }
-    const bool has_new_stream = !std::ranges::includes(left_out_, unknown);
+    const bool has_new_stream = has_first_record || !std::ranges::includes(left_out_, unknown);
     if (has_new_stream) {
       RETURN_IF_ERROR(Open());
     }

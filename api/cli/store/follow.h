@@ -23,8 +23,9 @@ class FollowedStore {
   // directory that has moved. It may then be called again.
   absl::Status Follow(absl::FunctionRef<absl::Status()> read, absl::FunctionRef<bool()> waits);
 
-  // Returns where all streams end. It opens the store again if that has a new one, so the catalogue
-  // then has every stream with a record in that cut.
+  // Returns where all streams end. It opens the store again if that has a new one, or if one has
+  // got its first record. So the catalogue then has every stream with a record in that cut, under
+  // its final name.
   absl::StatusOr<std::vector<engine::StreamTail>> Tails();
   // Gives a program's records their metadata, and notes whether they are persons' keys. REQUIRES:
   // they are checked rows of one stream, and lie within the last result of Tails.
@@ -40,6 +41,7 @@ class FollowedStore {
 
  private:
   absl::Status Open();
+  absl::StatusOr<std::vector<engine::StreamTail>> ReadTails();
 
   StorageFlags flags_;
   std::unique_ptr<engine::Engine> store_;
@@ -47,6 +49,7 @@ class FollowedStore {
   // They have tails, but OpenStore leaves them out of the catalogue, as it does those of a newer
   // server.
   std::set<engine::StreamId> left_out_;
+  std::set<engine::StreamId> empty_;  // These can still take another name.
   std::set<engine::StreamId> person_keys_;
   engine::Position metadata_end_ = {};
 };

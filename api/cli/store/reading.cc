@@ -17,6 +17,15 @@ engine::Checkpoint EndOfStream(std::span<const engine::StreamTail> tails, engine
   return {tail.position, tail.digest};
 }
 
+absl::Status CheckNotRenamed(const engine::Catalogue& catalogue, const engine::StreamSpec& named) {
+  const auto stored = std::ranges::find(catalogue, named.id, &engine::StreamSpec::id);
+  if (stored == catalogue.end() || stored->name == named.name) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError("the stream " + Printable(named.name) + " is now called " +
+                                       Printable(stored->name) + "; name that in --stream");
+}
+
 absl::Status LostRecordsError(const std::string& stream) {
   return absl::AbortedError("history changed: stream " + Printable(stream) +
                             " has lost records, as after a restore, or a checkpoint is of another "

@@ -16,6 +16,9 @@ namespace api::cli {
 engine::StreamTail TailOf(std::span<const engine::StreamTail> tails, engine::StreamId stream);
 engine::Checkpoint EndOfStream(std::span<const engine::StreamTail> tails, engine::StreamId stream);
 
+// Fails with kFailedPrecondition if the stream has taken another name since a flag has named it.
+absl::Status CheckNotRenamed(const engine::Catalogue& catalogue, const engine::StreamSpec& named);
+
 inline engine::WalkBound BoundAt(engine::Checkpoint place) {
   return {place.position(), place.digest()};
 }

@@ -7,6 +7,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/postgres/client/server_facts.h"
 #include "engine/postgres/journal/barrier.h"
+#include "engine/postgres/journal/catalogue.h"
 #include "engine/postgres/pool/incarnation.h"
 #include "engine/postgres/sql/beat_rows.h"
 #include "engine/postgres/sql/placed_rows.h"
@@ -114,8 +115,21 @@ absl::StatusOr<Pulse> PostgresPresence::Exchange(const Replica& self, Deadline d
     MutexLock lock(mutex_);
     last_beat_ = LastBeat{self.name, pulse.now, written.journal_oid, written.life.epoch};
   }
+  RETURN_IF_ERROR(KeepStreamNames(*lease, sent, deadline));
   AddToPulse(written.results[kAllBeats], pulse);
   return pulse;
+}
+
+// A beat keeps others from renaming this process's streams for a while. Before the first one, and
+// after a silence, somebody may have done that.
+absl::Status PostgresPresence::KeepStreamNames(Connection& connection, Duration sent,
+                                               Deadline deadline) {
+  if (SystemClock().SinceBoot() >= names_hold_until_.load()) {
+    RETURN_IF_ERROR(RegisterMissingStreams(connection, statements_, catalogue_, deadline));
+  }
+  names_hold_until_ = sent + kLifetimeOfCheckedNames;
+  pool_.RetireConnectionsAt(sent + kLifetimeOfCheckedNames);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<Origin> PostgresPresence::CommitEmpty(Deadline deadline) {

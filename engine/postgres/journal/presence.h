@@ -22,8 +22,9 @@ namespace engine::postgres::inline libhalo {
 class PostgresPresence final : public Presence {
  public:
   // All must outlive it.
-  PostgresPresence(const Statements& statements, Pool& pool, Lives& lives, Guesser& guesser)
-      : statements_(statements), pool_(pool), lives_(lives), guesser_(guesser) {}
+  PostgresPresence(const Catalogue& catalogue, const Statements& statements, Pool& pool,
+                   Lives& lives, Guesser& guesser)
+      : catalogue_(catalogue), statements_(statements), pool_(pool), lives_(lives), guesser_(guesser) {}
 
   absl::StatusOr<Life> NoteLife(Deadline deadline) override;
   absl::StatusOr<Pulse> Beat(const Replica& self, Deadline deadline) override;
@@ -54,12 +55,15 @@ class PostgresPresence final : public Presence {
                                 Deadline deadline);
   void AddRestoreCheck(const EpochStatements& epochs, std::vector<Step>& steps);
   absl::StatusOr<Pulse> Exchange(const Replica& self, Deadline deadline);
+  absl::Status KeepStreamNames(Connection& connection, Duration sent, Deadline deadline);
 
+  const Catalogue& catalogue_;
   const Statements& statements_;
   Pool& pool_;
   Lives& lives_;
   Guesser& guesser_;
   std::atomic<bool> keeps_barrier_ = false;
+  std::atomic<Duration> names_hold_until_{};  // By the boot clock.
   Mutex mutex_;
   std::optional<LastBeat> last_beat_ ABSL_GUARDED_BY(mutex_);
 };

@@ -147,7 +147,10 @@ Pool::Lease Pool::Ready(Lease lease) {
 }
 
 bool Pool::IsStale(const Idle& idle, Lane keeper, Duration now) const {
-  return idle.connection->connected_at() < retired_before_.load() ||
+  const Duration connected = idle.connection->connected_at();
+  const Duration retired = retired_at_;
+  return connected < retired_before_.load() ||
+         GUARD_AGAINST("postgres.retires-after-silence", connected < retired && retired <= now) ||
          (keeper == Lane::kShared && now - idle.since > max_idle_time_);
 }
 

@@ -99,6 +99,8 @@ class Pool {
   void NoteLook(absl::Status look, bool is_standby_away);
   // Hands out none of the present connections again.
   void RetireConnections() { retired_before_ = SystemClock().SinceBoot(); }
+  // Has the same effect from `when` on, by the boot clock. The next call replaces that time.
+  void RetireConnectionsAt(Duration when) { retired_at_ = when; }
 
  private:
   static constexpr std::size_t kLanes = 6;
@@ -136,6 +138,7 @@ class Pool {
   const Duration max_lifetime_;
   const Duration max_idle_time_;
   std::atomic<Duration> retired_before_{};
+  std::atomic<Duration> retired_at_{};
   ReconnectGate gate_;
   Mutex mutex_;
   CondVar freed_;
