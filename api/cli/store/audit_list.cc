@@ -22,7 +22,6 @@ namespace {
 
 constexpr std::uint64_t kMostAuditEntries = 100'000;
 constexpr std::uint64_t kAuditPageEntries = 500;
-constexpr std::int64_t kAuditDayMicros = std::int64_t{86'400} * 1'000'000;
 
 struct AuditListFlags {
   ServerFlags server;
@@ -48,20 +47,14 @@ absl::StatusOr<std::string> AuditBoundOf(const std::optional<std::string>& text,
       (text->size() < 19 && !text->empty() && std::ranges::all_of(*text, engine::IsDigit))) {
     return text.value_or("");
   }
-  std::int64_t micros = 0;
-  if (const auto time = engine::ParseTimestamp(*text)) {
-    micros = time->micros;
-  } else if (const auto midnight = engine::ParseTimestamp(*text + "T00:00:00Z")) {
-    micros = midnight->micros + (is_since ? 0 : kAuditDayMicros - 1);
-  } else if (const auto past = ParseTimeAgo(*text)) {
-    micros = past->micros;
-  } else {
+  const std::optional<engine::Timestamp> time = ParseMoment(*text, /*ends_day=*/!is_since);
+  if (!time) {
     return absl::InvalidArgumentError(absl::StrFormat(
         "%s takes a time (2026-11-30T14:02:00Z), a date (2026-11-30), an age (30m, 2h, 7d) or a "
         "seq, not '%s'",
         is_since ? "--since" : "--until", Printable(*text)));
   }
-  return engine::FormatTimestamp({std::max<std::int64_t>(micros - (is_since ? 1 : 0), 0)});
+  return engine::FormatTimestamp({std::max<std::int64_t>(time->micros - (is_since ? 1 : 0), 0)});
 }
 
 // A blank value, as from a variable that is not set, must not match everything.

@@ -63,7 +63,7 @@ class CatPlaces {
       if (std::ranges::find(places_, stream, &StreamPlace::stream) == places_.end()) {
         RecordRange range = range_;
         // All records of a stream that appears later are new.
-        if (is_start && flags_.tail && !flags_.from) {
+        if (is_start && flags_.tail && !flags_.from && !flags_.since) {
           range.first = Raw(end.position()) + 1;
         }
         places_.emplace_back(stream, range);
@@ -101,21 +101,27 @@ class CatPlaces {
 
 // It asks one question if nothing is new, however many streams there are.
 absl::Status CatStoredStreams(FollowedStore& store, RowPrinter& printer, CatPlaces& places,
-                              std::ostream& out) {
+                              const RowFilter& filter, std::ostream& out) {
   ASSIGN_OR_RETURN(const auto tails, store.Tails());
   std::vector<NamedEnd> ends;
   for (const StreamSpec& spec : store.catalogue()) {
     ends.push_back({spec.name, EndOfStream(tails, spec.id)});
   }
   RETURN_IF_ERROR(places.TakeEnds(std::move(ends)));
-  const auto print_page = [&](StreamPlace& place) -> absl::Status {
-    ASSIGN_OR_RETURN(std::vector<Record> rows, place.ReadPage(store.journal()));
+  const auto print = [&](std::vector<Record> rows) -> absl::StatusOr<bool> {
     RETURN_IF_ERROR(store.Annotate(rows));
     for (const Record& row : rows) {
       ASSIGN_OR_RETURN(const std::string line, printer.Line(store, row));
       out << PrintableJson(line) << "\n";
     }
-    return absl::OkStatus();
+    return out.good();
+  };
+  const auto print_page = [&](StreamPlace& place) -> absl::Status {
+    if (filter.is_set()) {
+      return place.ReadChosen(store.journal(), filter, print);
+    }
+    ASSIGN_OR_RETURN(std::vector<Record> rows, place.ReadPage(store.journal()));
+    return print(std::move(rows)).status();
   };
   return places.Print(print_page, out);
 }
@@ -206,8 +212,10 @@ absl::Status PrintRecords(const RecordsFlags& flags, Format /*format*/, std::ost
   if (!flags.store.data_dir.empty() || !flags.store.database_url_file.empty()) {
     return JournalCat(flags, out);
   }
-  if (flags.in_order) {
-    return absl::InvalidArgumentError("--in-order needs --data-dir or --database-url-file");
+  if (flags.in_order || flags.key || flags.since) {
+    const char* flag = flags.key ? "--key" : flags.since ? "--since" : "--in-order";
+    return absl::InvalidArgumentError(
+        absl::StrFormat("%s needs --data-dir or --database-url-file", flag));
   }
   if (!HasServer(flags.server)) {
     return absl::InvalidArgumentError("name one of --data-dir, --database-url-file and --server");
@@ -220,13 +228,14 @@ absl::Status JournalCat(const CatFlags& flags, std::ostream& out) {
     return CatInOrder(flags, out);
   }
   ASSIGN_OR_RETURN(CatPlaces places, CatPlaces::Make(flags));
+  ASSIGN_OR_RETURN(const RowFilter filter, RowFilter::Of(flags));
   std::optional<RowPrinter> printer;
   FollowedStore store(flags.store);
   const auto print_news = [&]() -> absl::Status {
     if (!printer) {
       ASSIGN_OR_RETURN(printer, RowPrinter::Make(flags, store.catalogue()));
     }
-    return CatStoredStreams(store, *printer, places, out);
+    return CatStoredStreams(store, *printer, places, filter, out);
   };
   RETURN_IF_ERROR(store.Follow(print_news, [&] { return places.WaitsForMore(out); }));
   return printer->CheckAllFitted();

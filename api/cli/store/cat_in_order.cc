@@ -60,7 +60,8 @@ class OrderedStreams {
   // Returns a walk of each stream up to `tails`. Compaction leaves gaps below a stream's floor, and
   // a reader from the start may pass them for as long as that floor stays.
   absl::StatusOr<std::vector<FollowedWalk>> WalksTo(FollowedStore& store,
-                                                    std::span<const engine::StreamTail> tails) {
+                                                    std::span<const engine::StreamTail> tails,
+                                                    const RowFilter& filter) {
     RETURN_IF_ERROR(are_named_ ? absl::OkStatus() : AddStreamsOfEvents(store.journal(), tails));
     std::vector<FollowedWalk> walks;
     for (auto& [id, stream] : streams_) {
@@ -76,9 +77,27 @@ class OrderedStreams {
                          engine::WalkOptions{.stream = id,
                                              .after = BoundAt(after),
                                              .last = BoundAt(EndOfStream(tails, id)),
-                                             .passes_gap = is_first});
+                                             .passes_gap = is_first},
+ filter);
     }
     return walks;
+  }
+
+  // Moves past the rows that `--since` has left out, so that no later command prints them. They come
+  // before all that it prints. REQUIRES: each walk has been asked for its first row.
+  void PassOlderRows(const std::vector<FollowedWalk>& walks) {
+    for (const FollowedWalk& walk : walks) {
+      if (const auto& after = walk.after_older()) {
+        checkpoint_.Set(walk.stream().id, *after);
+      }
+    }
+  }
+
+  // Moves past the rows that a filter has left out, once the walks to `tails` have ended.
+  void PassAll(std::span<const engine::StreamTail> tails) {
+    for (const auto& [id, stream] : streams_) {
+      checkpoint_.Set(id, EndOfStream(tails, id));
+    }
   }
 
   // Moves past the row, and returns the checkpoint of its line. Below such a floor, the reader has
@@ -132,6 +151,7 @@ class OrderedStreams {
 }  // namespace
 
 absl::Status CatInOrder(const CatFlags& flags, std::ostream& out) {
+  ASSIGN_OR_RETURN(const RowFilter filter, RowFilter::Of(flags));
   std::optional<RowPrinter> printer;
   OrderedStreams streams;
   FollowedStore store(flags.store);
@@ -141,14 +161,21 @@ absl::Status CatInOrder(const CatFlags& flags, std::ostream& out) {
       ASSIGN_OR_RETURN(streams, OrderedStreams::Make(flags, store.catalogue()));
     }
     ASSIGN_OR_RETURN(const auto tails, store.Tails());
-    ASSIGN_OR_RETURN(std::vector<FollowedWalk> walks, streams.WalksTo(store, tails));
+    ASSIGN_OR_RETURN(std::vector<FollowedWalk> walks, streams.WalksTo(store, tails, filter));
+    bool is_first = true;
     const auto print = [&](const engine::Record& row) -> absl::StatusOr<bool> {
+      if (std::exchange(is_first, false)) {
+        streams.PassOlderRows(walks);
+      }
       ASSIGN_OR_RETURN(std::string line, printer->Line(store, row));
       line.insert(1, R"("checkpoint":")" + streams.Pass(row) + R"(",)");
       return (out << PrintableJson(line) << "\n").good();
     };
     const absl::Status printed = engine::MergeWalks(walks, engine::Deadline::Infinite(), print);
     out.flush();
+    if (printed.ok() && filter.is_set()) {
+      streams.PassAll(tails);
+    }
     return absl::IsOutOfRange(printed)
                ? absl::OutOfRangeError(engine::MessageOf(printed) +
                                        " before it was read; begin again from the start")

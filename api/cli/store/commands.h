@@ -56,6 +56,8 @@ struct CatFlags {
   std::vector<std::string> include_dirs = {};
   // Merges the streams in the order of their writes. `from` is then a MergedCheckpoint.
   bool in_order = false;
+  std::optional<std::string> key = {};    // Only the records of this key are printed.
+  std::optional<std::string> since = {};  // Only those from this time on are.
 };
 inline constexpr char kSchemaIsForPrograms[] =
     "--schema is for the store of a program that uses the library; the server's records need none";

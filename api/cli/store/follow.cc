@@ -107,7 +107,7 @@ bool FollowedStore::IsPersonKey(const engine::Record& row) const {
 absl::StatusOr<const engine::Record*> FollowedWalk::Peek(engine::Deadline deadline) {
   if (taken_ == page_.size()) {
     ASSIGN_OR_RETURN(std::vector<engine::Record> page,
-                     Explained(stream_, NextPageOf(walk_, deadline)));
+                     Explained(stream_, walk_.NextPage(deadline)));
     RETURN_IF_ERROR(store_->Annotate(page));
     page_ = std::move(page);
     taken_ = 0;

@@ -7,6 +7,7 @@
 
 #include <absl/functional/function_ref.h>
 
+#include "api/cli/store/filtered_walk.h"
 #include "api/cli/store/reading.h"
 #include "api/cli/store/storage.h"
 #include "api/cli/store/store_layout.h"
@@ -58,16 +59,21 @@ class FollowedStore {
 // across a call of Tails.
 class FollowedWalk {
  public:
-  FollowedWalk(FollowedStore& store, engine::StreamSpec stream, engine::WalkOptions options)
-      : store_(&store), stream_(std::move(stream)), walk_(store.journal(), std::move(options)) {}
+  FollowedWalk(FollowedStore& store, engine::StreamSpec stream, engine::WalkOptions options,
+               RowFilter filter = {})
+      : store_(&store), stream_(std::move(stream)), walk_(store.journal(), std::move(options), std::move(filter)) {}
 
   absl::StatusOr<const engine::Record*> Peek(engine::Deadline deadline);
   const engine::Record& Take() { return page_[taken_++]; }
 
+  const engine::StreamSpec& stream() const { return stream_; }
+  // Works as that of FilteredWalk, once Peek has returned.
+  const std::optional<engine::Checkpoint>& after_older() const { return walk_.after_older(); }
+
  private:
   FollowedStore* store_;
   engine::StreamSpec stream_;
-  engine::StreamWalk walk_;
+  FilteredWalk walk_;
   std::vector<engine::Record> page_;
   std::size_t taken_ = 0;
 };

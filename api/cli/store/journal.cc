@@ -139,6 +139,9 @@ void BindRecords(Command& command, bool is_tail) {
   command.Add("--stream", &flags.stream, "this stream only");
   AddFromFlag(command, flags.from);
   command.Add("--to", &flags.to, "last position");
+  command.Add("--key", &flags.key, "only the records of this key", {.value_name = "KEY"});
+  command.Add("--since", &flags.since, "only records from this time, date (UTC) or age (2h, 7d) on",
+              {.value_name = "TIME"});
   command.Add("--follow", &flags.follow, "wait for new records, up to --to if given");
   if (!is_tail) {
     command.Add("--in-order", &flags.in_order,

@@ -52,12 +52,20 @@ StreamPlace::StreamPlace(std::string stream, const RecordRange& range)
 
 absl::Status StreamPlace::TakeEnd(engine::Checkpoint end) {
   end_ = end.position();
+  end_digest_ = end.digest();
   if (end_ == after_.position && !after_.digest) {
     after_ = BoundAt(end);
   }
   const bool is_lost = after_.digest && end_ <= after_.position &&
                        end != engine::Checkpoint(after_.position, *after_.digest);
   return is_lost && !is_past() ? LostRecordsError(stream_) : absl::OkStatus();
+}
+
+engine::WalkOptions StreamPlace::RestOfRange(engine::StreamId stream) const {
+  return {.stream = stream,
+          .after = after_,
+          .last = {std::min(end_, engine::Position{range_.last.value_or(Raw(end_))})},
+          .passes_gap = range_.after ? nullptr : engine::AnyGap};
 }
 
 absl::StatusOr<std::vector<engine::Record>> StreamPlace::ReadPage(engine::Journal& journal) {
@@ -67,18 +75,35 @@ absl::StatusOr<std::vector<engine::Record>> StreamPlace::ReadPage(engine::Journa
     RETURN_IF_ERROR(
         Explained(spec, engine::ProveFloor(journal, spec.id, engine::Deadline::Infinite())));
   }
-  const engine::WalkBound last{std::min(end_, engine::Position{range_.last.value_or(Raw(end_))})};
-  engine::StreamWalk walk(journal, {.stream = spec.id,
-                                    .after = after_,
-                                    .last = last,
-                                    .passes_gap = range_.after ? nullptr : engine::AnyGap});
+  const engine::WalkOptions rest = RestOfRange(spec.id);
+  engine::StreamWalk walk(journal, rest);
   absl::StatusOr<std::vector<engine::Record>> page = NextPageOf(walk, engine::Deadline::Infinite());
   if (!page.ok()) {
     return absl::IsOutOfRange(page.status()) ? CompactedError() : Explained(spec, page.status());
   }
   // Without a row, compaction has removed the rest.
-  after_ = page->empty() ? last : BoundAt(engine::Checkpoint::After(page->back()));
+  after_ = page->empty() ? rest.last : BoundAt(engine::Checkpoint::After(page->back()));
   return page;
+}
+
+absl::Status StreamPlace::ReadChosen(engine::Journal& journal, const RowFilter& filter,
+                                     PageTaker take) {
+  ASSIGN_OR_RETURN(const engine::StreamSpec spec, FindStream(journal.catalogue(), stream_));
+  engine::WalkOptions rest = RestOfRange(spec.id);
+  if (rest.last.position == end_) {
+    rest.last.digest = end_digest_;
+  }
+  FilteredWalk walk(journal, rest, filter);
+  for (bool goes_on = true; goes_on;) {
+    ASSIGN_OR_RETURN(std::vector<engine::Record> page,
+                     Explained(spec, walk.NextPage(engine::Deadline::Infinite())));
+    if (page.empty()) {
+      break;
+    }
+    ASSIGN_OR_RETURN(goes_on, take(std::move(page)));
+  }
+  after_ = rest.last;
+  return absl::OkStatus();
 }
 
 absl::StatusOr<bool> StreamPlace::TakeServed(const engine::Record& row) {

@@ -8,6 +8,7 @@
 
 #include <absl/status/statusor.h>
 
+#include "api/cli/store/filtered_walk.h"
 #include "api/cli/store/reading.h"
 
 namespace api::cli {
@@ -39,6 +40,10 @@ class StreamPlace {
 
   // Reads the next checked rows of the range, and moves past them. There may be none. Blocks.
   absl::StatusOr<std::vector<engine::Record>> ReadPage(engine::Journal& journal);
+  // Hands over all pages of the rows that `filter` chooses, for as long as `take` returns true, and
+  // moves to the end. Blocks.
+  using PageTaker = absl::FunctionRef<absl::StatusOr<bool>(std::vector<engine::Record> page)>;
+  absl::Status ReadChosen(engine::Journal& journal, const RowFilter& filter, PageTaker take);
   // Moves past a row that a server has read from next() on, and returns whether it is in the range.
   // The server has checked it, so this needs only its position, checksum and digest.
   absl::StatusOr<bool> TakeServed(const engine::Record& row);
@@ -49,12 +54,14 @@ class StreamPlace {
   bool has_more() const { return !is_past() && next() <= end_; }
 
  private:
+  engine::WalkOptions RestOfRange(engine::StreamId stream) const;
   absl::Status CompactedError() const;
 
   std::string stream_;
   RecordRange range_;
   engine::WalkBound after_;
   engine::Position end_ = engine::Position::kBeforeFirst;
+  engine::Digest end_digest_ = engine::Digest::kEmpty;
 };
 
 }  // namespace api::cli
