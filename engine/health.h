@@ -23,6 +23,7 @@ struct JobHealth {
   std::optional<std::uint64_t> lag = {};
   // How the last attempt ended. Each call of Health fetches other processes' errors for the next.
   absl::Status last_error = absl::OkStatus();
+  bool is_paused = false;  // It waits for `halo jobs resume`, and nobody leads it meanwhile.
 };
 
 // A key whose record a function has refused (StoreOptions::stops_only_bad_keys). An empty key

@@ -5,6 +5,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/backend/activity.h"
 #include "engine/base/cures.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
@@ -58,7 +59,7 @@ struct FoundStore {
   bool is_partial = false;
 };
 
-class PostgresEngine final : public Engine {
+class PostgresEngine final : public Engine, public ActivityReader {
  public:
   // Leases go by `direct`, and so does the listener if there is one.
   PostgresEngine(const FoundStore& found, const Options& options, Connector connector,
@@ -129,6 +130,10 @@ class PostgresEngine final : public Engine {
 
   absl::Status RaiseRetirementBarrier(Deadline deadline) override {
     return presence_.RaiseBarrier(kRetirementSchema, deadline).status();
+  }
+
+  absl::StatusOr<Activity> ReadActivity(Deadline deadline) override {
+    return presence_.ReadActivity(deadline);
   }
 
   // Fails as AdmitServer does.

@@ -5,6 +5,7 @@
 
 #include <sys/statvfs.h>
 
+#include "engine/backend/activity.h"
 #include "engine/base/logging.h"
 #include "engine/base/reason.h"
 #include "engine/base/status_macros.h"
@@ -33,7 +34,7 @@ struct OpenFiles {
   std::uint64_t lost_streams = 0;
 };
 
-class FileEngine final : public Engine {
+class FileEngine final : public Engine, public ActivityReader {
  public:
   FileEngine(OpenFiles files, std::unique_ptr<sqlite::Connection> connection, Catalogue catalogue,
              const Options& options)
@@ -63,6 +64,19 @@ class FileEngine final : public Engine {
 
   absl::StatusOr<std::uint64_t> ClearFreeSpace(std::uint64_t done, Deadline deadline) override {
     return database_.ClearFreeSpace(done, deadline);
+  }
+
+  absl::StatusOr<Activity> ReadActivity(Deadline /*deadline*/) override {
+    Activity activity;
+    activity.pulse.now = rows_.Now();
+    const auto add = [&activity](sqlite::ResultRow& row) {
+      activity.leases.push_back(
+          {std::string(row.Bytes(0)), std::string(row.Bytes(1)), Timestamp{row.Number(2)}});
+    };
+    RETURN_IF_ERROR(database_.Read([&add](sqlite::Connection& reader) {
+      return reader.Run("select name, holder, expires_at from halo_leases", {}, add);
+    }));
+    return activity;
   }
 
   absl::Status CheckReady(Deadline /*deadline*/) override {

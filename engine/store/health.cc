@@ -7,6 +7,7 @@
 #include "engine/runtime/metrics.h"
 #include "engine/store/call.h"
 #include "engine/store/core.h"
+#include "engine/store/jobs/job_pause.h"
 #include "engine/store/jobs/stored_checkpoint.h"
 #include "engine/store/own_streams.h"
 #include "engine/tables/disk/disk_tables.h"
@@ -32,50 +33,40 @@ absl::Status Readiness(StoreCore& core, const View& view) {
   return CheckHealthy(view);
 }
 
-// A subscriber's lease ends with the names of its streams. Returns those streams by the keys of
-// their checkpoints, or nothing if this process lacks one.
-std::map<std::string, StreamId> StreamsOfLease(const StoreCore& core, const std::string& lease) {
-  std::map<std::string, StreamId> streams;
-  const std::size_t names = lease.rfind('/') + 1;
-  for (std::size_t begin = names, end = 0; end != std::string::npos; begin = end + 1) {
-    end = lease.find('.', begin);
-    const std::string name = lease.substr(begin, end - begin);
-    const auto stream = std::ranges::find(core.streams(), name, &Stream::name);
-    if (stream == core.streams().end()) {
-      return {};
-    }
-    streams[lease.substr(0, names) + name] = stream->id();
-  }
-  return streams;
-}
-
-// A checkpoint that belongs to no listed job becomes a job that nobody leads.
-void AddLags(const StoreCore& core, const View& view, std::map<std::string, JobHealth>& jobs) {
+// A checkpoint or a pause that belongs to no listed job becomes a job that nobody leads.
+void AddLagsAndPauses(const StoreCore& core, const View& view, std::map<std::string, JobHealth>& jobs) {
+  const Catalogue catalogue = core.declared().catalogue();
   const TableTree::Snapshots& checkpoints =
       TableImage::In(view, CheckpointTable()).rows_in_memory();
   std::set<std::string> listed;
   for (const auto& [lease, job] : jobs) {
-    for (const auto& [key, stream] : StreamsOfLease(core, lease)) {
+    for (const auto& [key, stream] : StreamsOfLease(catalogue, lease)) {
       listed.insert(key);
     }
   }
   for (const TableRowPtr& row : checkpoints) {
     if (!listed.contains(row->key) && !IsMarkOfRenaming(row->state.get()) &&
-        !StreamsOfLease(core, row->key).empty()) {
+        !StreamsOfLease(catalogue, row->key).empty()) {
       jobs.try_emplace(row->key);
+    }
+    if (const auto name = PausedNameIn(row->key); name && !listed.contains(*name)) {
+      jobs.try_emplace(*name);
     }
   }
   for (auto& [lease, job] : jobs) {
     std::uint64_t lag = 0;
     bool is_subscriber = job.lag.has_value();
-    for (const auto& [key, stream] : StreamsOfLease(core, lease)) {
+    std::vector<std::string> names = {lease};
+    for (const auto& [key, stream] : StreamsOfLease(catalogue, lease)) {
       const TableRow* row = FindRowIn(checkpoints, key);
       const auto* done =
           static_cast<const Checkpoint*>(row == nullptr ? nullptr : row->state.get());
       const std::uint64_t end = Raw(view.Find(stream)->position);
       lag += end - std::min(end, done == nullptr ? 0 : Raw(done->position()));
       is_subscriber = is_subscriber || done != nullptr;
+      names.push_back(key);
     }
+    job.is_paused = job.is_paused || HasPause(view, names);
     job.lag = is_subscriber ? std::optional(lag) : std::nullopt;
   }
 }
@@ -129,9 +120,9 @@ void AddLeaders(const Roster& roster, std::map<std::string, JobHealth>& jobs) {
 
 std::vector<JobHealth> HealthOfJobs(StoreCore& core, const View& view) {
   std::map<std::string, JobHealth> by_lease;
-  core.jobs().List(by_lease);
+  core.jobs().List(view, by_lease);
   AddLeaders(core.runtime().roster(), by_lease);
-  AddLags(core, view, by_lease);
+  AddLagsAndPauses(core, view, by_lease);
   core.jobs().Describe(by_lease);
   std::vector<JobHealth> jobs;
   std::vector<std::string> led_elsewhere;
@@ -216,6 +207,7 @@ void AddOwnMetrics(StoreCore& core, const StoreHealth& health, Samples& metrics)
                   labels);
     metrics.Gauge("halo_job_failing", "Whether the job's last attempt failed.",
                   job.last_error.ok() ? 0 : 1, labels);
+    metrics.Gauge("halo_job_paused", "Whether an operator has paused the job.", job.is_paused ? 1 : 0, labels);
     if (job.lag) {
       metrics.Gauge("halo_job_lag_events", "Events after the job's checkpoint.", *job.lag, labels);
     }

@@ -26,6 +26,10 @@ constexpr int kPingStandbyNames = kInRecovery + 1;
 const Statement& kLockBeatSql = *new Statement{
     "", "select 1 from halo_beats where at = $1::timestamptz and replica = $2::text for update"};
 
+// It has one row even if there is no lease.
+const Statement& kReadLeasesSql = *new Statement{"", R"sql(select clock_timestamp(), l.name, l.holder,
+  l.expires_at from (select) one left join halo_leases l on true)sql"};
+
 }  // namespace
 
 void PostgresPresence::AddRestoreCheck(const EpochStatements& epochs, std::vector<Step>& steps) {
@@ -156,6 +160,21 @@ absl::StatusOr<Whereabouts> PostgresPresence::ReadWhereabouts(Deadline deadline)
   ASSIGN_OR_RETURN(const Result row,
                    AskPresent({*lease, statements_, lives_, deadline}, {epochs->whereabouts, {}}));
   return Whereabouts{std::string(row.Bytes(0, 0)), row.Int32(0, 1), row.Bool(0, 2)};
+}
+
+absl::StatusOr<Activity> PostgresPresence::ReadActivity(Deadline deadline) {
+  ASSIGN_OR_RETURN(const Pool::Lease lease, pool_.Acquire(Lane::kShared, deadline));
+  const Source source{*lease, statements_, lives_, deadline};
+  ASSIGN_OR_RETURN(const Result leases, AskPresent(source, {kReadLeasesSql, {}}));
+  ASSIGN_OR_RETURN(const Result beats, AskPresent(source, ReadBeats()));
+  Activity activity;
+  AddToPulse(beats, activity.pulse);
+  activity.pulse.now = leases.Time(0, 0);
+  for (int row = 0; row < leases.rows() && !leases.IsNull(row, 1); ++row) {
+    activity.leases.push_back({std::string(leases.Bytes(row, 1)), std::string(leases.Bytes(row, 2)),
+                               leases.Time(row, 3)});
+  }
+  return activity;
 }
 
 absl::StatusOr<bool> PostgresPresence::RaiseBarrier(int schema, Deadline deadline) {

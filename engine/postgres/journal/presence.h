@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "engine/backend/activity.h"
 #include "engine/backend/presence.h"
 #include "engine/postgres/journal/guesser.h"
 #include "engine/postgres/pool/lives.h"
@@ -31,6 +32,8 @@ class PostgresPresence final : public Presence {
   absl::StatusOr<Origin> CommitEmpty(Deadline deadline) override;
   absl::StatusOr<Whereabouts> ReadWhereabouts(Deadline deadline) override;
 
+  // Works as that of ActivityReader.
+  absl::StatusOr<Activity> ReadActivity(Deadline deadline);
   // Raises the barrier in the row of that migration, as RaiseBarrierOn does.
   absl::StatusOr<bool> RaiseBarrier(int schema, Deadline deadline);
   // Works as Engine::RaiseBarrier. Each later beat raises the barrier again if it finds it lowered.

@@ -1,10 +1,12 @@
 // The calls that read, move and remove the checkpoint of a job, in whichever process that runs.
 
+#include "engine/store/jobs/admin.h"
+
 #include <absl/strings/str_format.h>
 
 #include "engine/base/guard.h"
 #include "engine/store/fetch.h"
-#include "engine/store/jobs/stored_checkpoint.h"
+#include "engine/store/jobs/job_pause.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/subscription.h"
 #include "engine/store/write.h"
@@ -43,8 +45,15 @@ absl::StatusOr<JobList::Claim> CheckNotRunning(StoreCore& core, const StoredChec
   if (!claim.ok()) {
     return is_running;
   }
+  // A paused job has no leader, so its lease does not tell whether a process still has it.
+  ASSIGN_OR_RETURN(const Fetched latest,
+                   FetchAndWait(core, {core.runtime().main(), core.NewDeadline()}));
+  if (GUARD_AGAINST("library.keeps-paused-job", JobPause(stored.lease, stored.Keys()).HoldsIn(*latest.view))) {
+    return absl::FailedPreconditionError("the job " + stored.lease +
+                                         " is paused; end it in all processes, and resume it first");
+  }
   Leases& leases = core.runtime().engine().leases();
-  Fence term{stored.lease, "remove-job", 0};
+  Fence term{stored.lease, kRemoverOfJob, 0};
   ASSIGN_OR_RETURN(
       const LeaseAnswer answer,
       leases.Acquire(term.lease, term.holder, core.options().lease_ttl, core.NewDeadline()));
@@ -73,6 +82,33 @@ absl::StatusOr<StoredCheckpoint> CheckpointOfKnownJob(StoreCore& core, const std
 
 }  // namespace
 
+absl::Status CommitSkip(StoreCore& core, const StoredCheckpoint& stored, Checkpoint before,
+                        const Record* next, Position event) {
+  const Stream& events = stored.streams.front();
+  const auto skip = [&](ViewReader& state) {
+    const Checkpoint present = stored.Get(state).Of(events.id());
+    if (next == nullptr ||
+        !GUARD("library.skips-named-event", present == before && next->position == event)) {
+      return absl::FailedPreconditionError(
+          absl::StrFormat("the job %s has handled %d events, and event %d is not waiting next",
+                          stored.lease, Raw(present.position()), Raw(event)));
+    }
+    return stored.Put(state, CheckpointOfOne(events, Checkpoint::After(*next)));
+  };
+  return CommitWrite(core, skip, {}).status();
+}
+
+absl::StatusOr<MergedCheckpoint> CommitReset(StoreCore& core, const StoredCheckpoint& stored,
+                                             const MergedCheckpoint& after) {
+  MergedCheckpoint before;
+  const auto reset = [&](ViewReader& state) {
+    before = stored.Get(state);
+    return stored.Put(state, after);
+  };
+  RETURN_IF_ERROR(CommitWrite(core, reset, {}).status());
+  return before;
+}
+
 absl::StatusOr<Checkpoint> Store::JobCheckpoint(const std::string& name, const Stream& events) {
   ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, {events}));
   return Read(CheckpointTable(), stored.KeyOf(events));
@@ -83,17 +119,7 @@ absl::Status Store::SkipEvent(const std::string& name, const Stream& events, Pos
   ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, {events}));
   ASSIGN_OR_RETURN(const Checkpoint before, Read(CheckpointTable(), stored.KeyOf(events)));
   ASSIGN_OR_RETURN(const std::vector<Record> next, Subscribe(events, before).Next());
-  const auto skip = [&](ViewReader& state) {
-    const Checkpoint present = stored.Get(state).Of(events.id());
-    if (next.empty() ||
-        !GUARD("library.skips-named-event", present == before && next.front().position == event)) {
-      return absl::FailedPreconditionError(
-          absl::StrFormat("the job %s has handled %d events, and event %d is not waiting next",
-                          stored.lease, Raw(present.position()), Raw(event)));
-    }
-    return stored.Put(state, CheckpointOfOne(events, Checkpoint::After(next.front())));
-  };
-  return CommitWrite(*core_, skip, {}).status();
+  return CommitSkip(*core_, stored, before, next.empty() ? nullptr : &next.front(), event);
 }
 
 absl::Status Store::ResetJob(const std::string& name, const Stream& events, Checkpoint after) {
@@ -105,8 +131,7 @@ absl::Status Store::ResetJob(const std::string& name, std::vector<Stream> events
   RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
   ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, std::move(events)));
   RETURN_IF_ERROR(Subscribe(stored.streams, after).Next().status());
-  const auto reset = [&](ViewReader& state) { return stored.Put(state, after); };
-  return CommitWrite(*core_, reset, {}).status();
+  return CommitReset(*core_, stored, after).status();
 }
 
 absl::Status Store::RemoveJob(const std::string& name, std::vector<Stream> events) {

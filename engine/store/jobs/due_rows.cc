@@ -152,6 +152,9 @@ class DueRows final : public RetriedWork {
     results.clear();
     // The history may have changed since the attempt began.
     RETURN_IF_ERROR(core().restore_watch().CheckJobMayRun(fires_timers()));
+    if (IsPausedIn(state.view())) {
+      return absl::OkStatus();
+    }
     const Deadline until = Deadline::After(kJobWriteTime);
     std::size_t fired = 0;
     for (const DueRow& row : rows) {

@@ -1,5 +1,6 @@
 #include "engine/store/jobs/job_list.h"
 
+#include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 
 namespace engine::inline libhalo {
@@ -12,12 +13,6 @@ constexpr std::size_t kJobErrorBytes = 4096;
 // The row has the error's code as one byte, and then its message.
 std::string JobErrorKey(const std::string& lease) {
   return "job-error/" + lease;
-}
-
-absl::Status JobErrorIn(const std::optional<Entry>& row) {
-  return !row || row->value.empty()
-             ? absl::OkStatus()
-             : absl::Status(static_cast<absl::StatusCode>(row->value[0]), row->value.substr(1));
 }
 
 }  // namespace
@@ -87,7 +82,7 @@ std::optional<absl::Status> JobList::StatusIfCaughtUp(const View& view) const {
   return first;
 }
 
-void JobList::List(std::map<std::string, JobHealth>& jobs) const {
+void JobList::List(const View& view, std::map<std::string, JobHealth>& jobs) const {
   const MutexLock lock(mutex_);
   for (const ListedJob* job : jobs_) {
     JobHealth& health = jobs[job->lease()];
@@ -95,6 +90,7 @@ void JobList::List(std::map<std::string, JobHealth>& jobs) const {
       health.lag = 0;
     }
     health.is_leading = job->is_leading();
+    health.is_paused = job->IsPausedIn(view);
   }
 }
 
@@ -122,12 +118,12 @@ void JobList::FetchErrors(std::vector<std::string> leases, KeyValue& rows, Worke
   readers.Post([this, leases = std::move(leases), &rows] {
     const Deadline deadline = Deadline::After(kJobErrorTimeout);
     for (const std::string& lease : leases) {
-      const absl::StatusOr<std::optional<Entry>> row = rows.Get(JobErrorKey(lease), deadline);
-      if (!row.ok()) {
+      const auto error = ReadJobError(rows, lease, deadline);
+      if (!error.ok()) {
         break;
       }
       const MutexLock fetched(mutex_);
-      shared_errors_[lease] = JobErrorIn(*row);
+      shared_errors_[lease] = error->value_or(absl::OkStatus());
     }
     const MutexLock ended(mutex_);
     next_fetch_ = Deadline::After(kJobErrorInterval);
@@ -142,6 +138,15 @@ absl::Status ShareJobStatus(KeyValue& rows, const std::string& lease, const absl
   return rows.Put(JobErrorKey(lease),
                   static_cast<char>(status.code()) + MessageOf(status).substr(0, kJobErrorBytes),
                   kJobErrorLifetime, deadline);
+}
+
+absl::StatusOr<std::optional<absl::Status>> ReadJobError(KeyValue& rows, const std::string& lease, Deadline deadline) {
+  ASSIGN_OR_RETURN(const std::optional<Entry> row, rows.Get(JobErrorKey(lease), deadline));
+  std::optional<absl::Status> error;
+  if (row && !row->value.empty()) {
+    error.emplace(static_cast<absl::StatusCode>(row->value[0]), row->value.substr(1));
+  }
+  return error;
 }
 
 }  // namespace engine::inline libhalo

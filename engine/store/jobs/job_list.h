@@ -16,6 +16,7 @@ class ListedJob : public Job {
  public:
   virtual const std::string& lease() const = 0;
   virtual bool is_subscriber() const = 0;
+  virtual bool IsPausedIn(const View& view) const = 0;
   // Ends its term, and begins no other. Never blocks.
   virtual void RequestStop() = 0;
   // Whether it leads, and has nothing to do on that view. Otherwise it is made to look at once.
@@ -45,7 +46,7 @@ class JobList {
   std::optional<absl::Status> StatusIfCaughtUp(const View& view) const;
 
   // Adds the jobs of this process, with a lag of 0 for subscribers.
-  void List(std::map<std::string, JobHealth>& jobs) const;
+  void List(const View& view, std::map<std::string, JobHealth>& jobs) const;
   // A leader tells how its last attempt has ended.
   void NoteStatus(const std::string& lease, const absl::Status& status);
   // Gives all jobs the errors that are known here.
@@ -68,5 +69,7 @@ inline constexpr Duration kJobErrorLifetime = std::chrono::minutes(5);
 
 // Stores how a job's last attempt ended, for FetchErrors. Blocks, and fails as KeyValue does.
 absl::Status ShareJobStatus(KeyValue& rows, const std::string& lease, const absl::Status& status);
+// Returns that status, unless it is OK or has expired.
+absl::StatusOr<std::optional<absl::Status>> ReadJobError(KeyValue& rows, const std::string& lease, Deadline deadline);
 
 }  // namespace engine::inline libhalo

@@ -1,5 +1,6 @@
 #include "engine/store/jobs/leased_job.h"
 
+#include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/store/call.h"
 #include "engine/tables/user_code.h"
@@ -9,7 +10,8 @@ namespace {
 
 constexpr Duration kJobLookInterval = std::chrono::seconds(1);
 
-// Renews one term, and ends it when its time has passed. Its tasks may outlive the job.
+// Renews one term, and ends it when its time has passed or the job is paused. Its tasks may outlive
+// the job.
 struct TermKeeper {
   void RenewAt(Deadline when) const {
     Add(core.lease_calls().Align(when), [self = *this] {
@@ -23,6 +25,15 @@ struct TermKeeper {
     Add(candidate->EndIfExpired(*term), [self = *this] { self.WatchExpiry(); });
   }
 
+  void WatchPause() const {
+    Add(Deadline::After(kJobLookInterval), [self = *this] {
+      if (GUARD_AGAINST("library.pause-ends-term", self.pause->Look(*self.core.runtime().main().Last()))) {
+        Candidate::End(*self.term);
+      }
+      self.WatchPause();
+    });
+  }
+
   void Add(Deadline when, Timers::Task task) const {
     if (!ended.stop_requested()) {
       core.timers().Add(core.timers().NewKey(when), std::move(task), {}, ended);
@@ -32,6 +43,7 @@ struct TermKeeper {
   StoreCore& core;
   std::shared_ptr<Candidate> candidate;
   std::shared_ptr<Term> term;
+  std::shared_ptr<JobPause> pause;
   std::stop_token ended;
 };
 
@@ -68,7 +80,8 @@ LeasedJob::LeasedJob(std::shared_ptr<StoreCore> core, JobList::Claim claim,
       candidate_(std::make_shared<Candidate>(
           std::bind_front(&LeaseCalls::Ask, &core_->lease_calls()),
           core_->runtime().CandidateOptions({.lease = lease, .ttl = core_->options().lease_ttl}))),
-      work_(std::move(work)) {
+      work_(std::move(work)),
+      pause_(std::make_shared<JobPause>(lease, work_->pause_names())) {
   core_->jobs().Add(*this);
   CampaignAfter({}, candidate_->NewHolder());
 }
@@ -117,6 +130,9 @@ void LeasedJob::Campaign(const std::string& holder) {
     has_stopped_ = true;
     return stopped_.SignalAll();
   }
+  if (GUARD_AGAINST("library.pause-stops-campaign", pause_->Look(*core_->runtime().main().Last()))) {
+    return AddTimer(Deadline::After(kJobLookInterval), [this, holder] { Campaign(holder); }, stop_.get_token());
+  }
   candidate_->TryToWin(holder, [this, holder](const std::shared_ptr<Term>& won, Duration pause) {
     won == nullptr ? CampaignAfter(pause, holder) : BeginTerm(won);
   });
@@ -136,9 +152,10 @@ void LeasedJob::BeginTerm(const std::shared_ptr<Term>& term) {
   if (stop_.stop_requested()) {
     Candidate::End(*term);
   }
-  const TermKeeper keeper{*core_, candidate_, term, ended.get_token()};
+  const TermKeeper keeper{*core_, candidate_, term, pause_, ended.get_token()};
   keeper.RenewAt(renewal);
   keeper.WatchExpiry();
+  keeper.WatchPause();
   shared_.reset();
   has_stepped_ = false;
   LookSoon({});

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "engine/store/core.h"
+#include "engine/store/jobs/job_pause.h"
 
 namespace engine::inline libhalo {
 
@@ -28,6 +29,8 @@ class JobWork {
   virtual bool has_checkpoint() const { return false; }
   virtual bool can_catch_up() const { return true; }
   virtual bool fires_timers() const { return false; }
+  // A pause of one of these holds the job, as one of its lease does.
+  virtual std::vector<std::string> pause_names() const { return {}; }
 };
 
 // Thread-safe.
@@ -45,6 +48,7 @@ class LeasedJob final : public ListedJob {
   absl::Status status() const override;
   const std::string& lease() const override { return candidate_->options().lease; }
   bool is_subscriber() const override { return work_->has_checkpoint(); }
+  bool IsPausedIn(const View& view) const override { return pause_->HoldsIn(view); }
   void RequestStop() override;
   bool HasCaughtUp(const View& view) override;
 
@@ -73,6 +77,7 @@ class LeasedJob final : public ListedJob {
   const JobList::Claim claim_;
   const std::shared_ptr<Candidate> candidate_;
   const std::unique_ptr<JobWork> work_;
+  const std::shared_ptr<JobPause> pause_;
   std::stop_source stop_;
 
   // Only that one call uses these.

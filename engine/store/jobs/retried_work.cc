@@ -30,10 +30,15 @@ absl::StatusOr<JobWait> RetriedWork::CatchUpAndAttempt(ViewPtr view, Term& term)
     view = latest.view;
     has_caught_up_ = true;
   }
+  if (GUARD_AGAINST("library.pause-stops-attempt", IsPausedIn(*view))) {
+    Candidate::End(term);
+    return JobWait();
+  }
   return Attempt(*view, term);
 }
 
 std::optional<JobWait> RetriedWork::Step(LeasedJob& job, Term& term) {
+  job_ = &job;
   const ViewPtr view = core_.runtime().main().Last();
   if (pause_ && pause_->place == PlaceIn(*view)) {
     if (const Duration left = pause_->end.Remaining(); left > Duration::zero()) {

@@ -38,6 +38,8 @@ class RetriedWork : public JobWork {
   StoreCore& core() const { return core_; }
   const JobOptions& options() const { return options_; }
   JobPace& pace() { return pace_; }
+  // Whether an operator has paused the job. Call it only during an attempt.
+  bool IsPausedIn(const View& view) const { return job_->IsPausedIn(view); }
 
  private:
   struct Pause {
@@ -50,6 +52,7 @@ class RetriedWork : public JobWork {
 
   StoreCore& core_;
   const JobOptions options_;
+  const LeasedJob* job_ = nullptr;
   JobPace pace_;
   std::optional<Pause> pause_;
   bool has_caught_up_ = false;  // It has done so in this term.

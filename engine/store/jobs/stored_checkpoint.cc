@@ -73,4 +73,19 @@ absl::StatusOr<StoredCheckpoint> CheckpointOfJob(StoreCore& core, const std::str
   return StoredCheckpoint{name, std::move(events), std::move(lease)};
 }
 
+std::map<std::string, StreamId> StreamsOfLease(const Catalogue& catalogue, const std::string& lease) {
+  std::map<std::string, StreamId> streams;
+  const std::size_t names = lease.rfind('/') + 1;
+  for (std::size_t begin = names, end = 0; end != std::string::npos; begin = end + 1) {
+    end = lease.find('.', begin);
+    const std::string name = lease.substr(begin, end - begin);
+    const auto stream = std::ranges::find(catalogue, name, &StreamSpec::name);
+    if (names == 0 || stream == catalogue.end()) {
+      return {};
+    }
+    streams[lease.substr(0, names) + name] = stream->id;
+  }
+  return streams;
+}
+
 }  // namespace engine::inline libhalo

@@ -66,6 +66,14 @@ class Subscriber final : public RetriedWork {
         function_(std::move(function)) {}
 
   bool has_checkpoint() const override { return true; }
+  std::vector<std::string> pause_names() const override {
+    std::vector<std::string> names = stored_.Keys();
+    if (!options().former_name.empty()) {
+      std::ranges::copy(StoredCheckpoint{options().former_name, stored_.streams}.Keys(),
+                        std::back_inserter(names));
+    }
+    return names;
+  }
   void BeginTerm() override {
     RetriedWork::BeginTerm();
     start_.BeginTerm();
@@ -143,6 +151,10 @@ class Subscriber final : public RetriedWork {
           HistoriesOf(stored_.streams, state.view()) == HistoriesOf(stored_.streams, page.view);
       if (!GUARD("library.reacts-in-history", is_same_history) ||
           !GUARD("library.reacts-once", stored_.Get(state) == page.after)) {
+        return absl::OkStatus();
+      }
+      // An outbox still notes what it has sent.
+      if (function_.react && IsPausedIn(state.view())) {
         return absl::OkStatus();
       }
       ASSIGN_OR_RETURN(const std::size_t count, take(state));
