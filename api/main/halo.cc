@@ -147,6 +147,7 @@ cli::Command Headings() {
   add("Store", {cli::AddAuditCommands, cli::AddBackupCommand, cli::AddDoctorCommand,
                 cli::AddJournalCommands, cli::AddRecoverCommands, cli::AddReplayCommand,
                 cli::AddRestoreBackupCommand, cli::AddStoreCommands});
+  add("Programs", {cli::AddJobCommands, cli::AddIndexCommands});
   return all;
 }
 

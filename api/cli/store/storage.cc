@@ -15,6 +15,7 @@
 #include "engine/sqlite/backend.h"
 #include "engine/sqlite/catalogue.h"
 #include "engine/state/follower.h"
+#include "engine/store/operator_store.h"
 #include "projections/all.h"
 #include "schemas/server_store.h"
 #include "schemas/streams.h"
@@ -68,6 +69,15 @@ absl::StatusOr<engine::postgres::Options> DatabaseOptionsOf(const StorageFlags& 
 }
 
 absl::StatusOr<engine::Catalogue> StreamsToOpen(engine::Catalogue stored, Stores accepted) {
+  if (accepted == Stores::kProgramOnly) {
+    if (!schemas::IsServerStore(stored)) {
+      return engine::CatalogueForOperator(std::move(stored));
+    }
+    return absl::FailedPreconditionError(
+        stored.empty() ? "no program has made a store there"
+                       : "the store belongs to halo-server, and this command works only on that of "
+                         "a program that uses Halo's library");
+  }
   if (schemas::IsServerStore(stored)) {
     return schemas::Streams();
   }

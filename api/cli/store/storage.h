@@ -19,7 +19,8 @@ namespace api::cli {
 
 // Whether a command also works on the store of a program that uses the library. With kAny it even
 // works on the part of a store that a reading role sees.
-enum class Stores { kServerOnly, kAnyWhole, kAny };
+// kProgramOnly is for the commands of engine/store/operator_store.h.
+enum class Stores { kServerOnly, kAnyWhole, kAny, kProgramOnly };
 
 absl::StatusOr<engine::postgres::Options> DatabaseOptionsOf(const StorageFlags& flags);
 // Returns the streams to open a store with. A server's store may lack the newer ones.
