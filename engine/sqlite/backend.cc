@@ -146,7 +146,7 @@ absl::StatusOr<std::unique_ptr<Engine>> OpenForWriting(const Catalogue& catalogu
     Log(Severity::kWarning, warning, {{"advice", sqlite::kWalResetAdvice}});
   }
   RETURN_IF_ERROR(writer->Run("begin immediate"));
-  ASSIGN_OR_RETURN(const std::vector<Renaming> renamings,
+  ASSIGN_OR_RETURN(const std::vector<StreamRenaming> renamings,
                    sqlite::RenameEmptyStreams(*writer, renames ? catalogue : Catalogue()));
   ASSIGN_OR_RETURN(Catalogue merged, sqlite::MergeCatalogue(*writer, catalogue));
   RETURN_IF_ERROR(sqlite::RaiseFormat(*writer, sqlite::kCurrentFormat).status());

@@ -43,11 +43,11 @@ absl::StatusOr<Catalogue> MergeCatalogue(Connection& connection, const Catalogue
   return stored;
 }
 
-absl::StatusOr<std::vector<Renaming>> RenameEmptyStreams(Connection& connection,
+absl::StatusOr<std::vector<StreamRenaming>> RenameEmptyStreams(Connection& connection,
                                                          const Catalogue& wanted) {
   ASSIGN_OR_RETURN(const Catalogue stored, ReadCatalogue(connection));
-  ASSIGN_OR_RETURN(std::vector<Renaming> renamings, FindRenamings(stored, wanted));
-  for (const Renaming& renaming : renamings) {
+  ASSIGN_OR_RETURN(std::vector<StreamRenaming> renamings, FindRenamings(stored, wanted));
+  for (const StreamRenaming& renaming : renamings) {
     const StreamSpec& spec = renaming.wanted;
     ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, ReadTails(connection, {spec}));
     if (!GUARD("sqlite.renames-empty", tails.front().position == Position::kBeforeFirst &&

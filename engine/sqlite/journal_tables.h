@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "engine/backend/append_check.h"
-#include "engine/backend/renaming.h"
+#include "engine/backend/stream_renaming.h"
 #include "engine/sqlite/connection.h"
 
 namespace engine::sqlite::inline libhalo {
@@ -18,7 +18,7 @@ absl::StatusOr<Catalogue> ReadCatalogue(Connection& connection);
 absl::StatusOr<Catalogue> MergeCatalogue(Connection& connection, const Catalogue& wanted);
 // Gives each stream the name that `wanted` has for its number. Fails with kFailedPrecondition if
 // such a stream has had a row. Roll the transaction back then.
-absl::StatusOr<std::vector<Renaming>> RenameEmptyStreams(Connection& connection,
+absl::StatusOr<std::vector<StreamRenaming>> RenameEmptyStreams(Connection& connection,
                                                          const Catalogue& wanted);
 
 absl::StatusOr<std::vector<StreamTail>> ReadTails(Connection& connection,

@@ -2,7 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "engine/backend/renaming.h"
+#include "engine/backend/stream_renaming.h"
 #include "engine/base/guard.h"
 #include "engine/memory/memory.h"
 #include "engine/postgres/admin/inspect.h"
@@ -91,7 +91,7 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenBackendAt(const std::string& where,
   ASSIGN_OR_RETURN(const postgres::Options database, PostgresOptionsOf(where, options));
   ASSIGN_OR_RETURN(const Catalogue stored, postgres::ReadCatalogue(database));
   RETURN_IF_ERROR(CheckSameProgram(stored, catalogue));
-  ASSIGN_OR_RETURN(const std::vector<Renaming> renamings, FindRenamings(stored, catalogue));
+  ASSIGN_OR_RETURN(const std::vector<StreamRenaming> renamings, FindRenamings(stored, catalogue));
   if (options.migrate) {
     RETURN_IF_ERROR(postgres::Migrate(database).status());
   }

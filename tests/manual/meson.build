@@ -10,9 +10,13 @@ test('start', python, args: [files('../run_unittest.py'), meson.current_source_d
 # The tools on the stores of programs that use the library.
 shop = executable('shop', files('library_tools/shop.cc'), override_options: unoptimised,
   dependencies: store_dep)
+office = executable('office', files('library_tools/office.cc'), override_options: unoptimised,
+  dependencies: store_dep)
 test('library_tools', python,
   args: [files('../run_unittest.py'), meson.current_source_dir() / 'library_tools'],
   env: {'HALO_TEST_PROGRAMS': ':'.join([halo_server.full_path(), halo.full_path(),
-                                        ledger_example.full_path(), shop.full_path()])},
-  depends: [halo_server, halo, ledger_example, shop], protocol: 'gtest', suite: ['e2e', 'library'],
+                                        ledger_example.full_path(), shop.full_path(),
+                                        office.full_path()])},
+  depends: [halo_server, halo, ledger_example, shop, office], protocol: 'gtest',
+  suite: ['e2e', 'library'],
   is_parallel: false, timeout: 300)

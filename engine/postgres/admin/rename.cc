@@ -6,7 +6,7 @@
 
 #include <absl/strings/str_format.h>
 
-#include "engine/backend/renaming.h"
+#include "engine/backend/stream_renaming.h"
 #include "engine/base/await.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
@@ -53,10 +53,10 @@ class Renamer {
         "select pg_catalog.pg_advisory_xact_lock(%s::pg_catalog.regclass::pg_catalog.oid::int4, 0)",
         work.quote(in + ".halo_journal")));
     work.exec(absl::StrFormat("lock table %s.halo_beats in share mode", in));
-    ASSIGN_OR_RETURN(const std::vector<Renaming> renamings,
+    ASSIGN_OR_RETURN(const std::vector<StreamRenaming> renamings,
                      FindRenamings(ListStreams(work, *schema, Access::kServing), wanted_));
     waits_ = false;
-    for (const Renaming& renaming : renamings) {
+    for (const StreamRenaming& renaming : renamings) {
       RETURN_IF_ERROR(Check(work, in, renaming));
       work.exec(absl::StrFormat("update %s.halo_streams set name = %s where stream_id = %d", in,
                                 work.quote(renaming.wanted.name), Raw(renaming.wanted.id)));
@@ -71,7 +71,7 @@ class Renamer {
   bool waits() const { return waits_; }
 
  private:
-  absl::Status Check(pqxx::nontransaction& work, const std::string& in, const Renaming& renaming) {
+  absl::Status Check(pqxx::nontransaction& work, const std::string& in, const StreamRenaming& renaming) {
     const StreamId id = renaming.wanted.id;
     if (!GUARD("postgres.renames-empty",
                work.exec(absl::StrFormat(kHasHadRowsSql, in, Raw(id))).empty())) {

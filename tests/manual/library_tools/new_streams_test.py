@@ -3,29 +3,15 @@
 import signal
 import subprocess
 
-from stores import PROGRAMS, Database, StoreCase, lines, output
+from offices import OfficeCase, cat
+from stores import PROGRAMS, Database, output
 from machine import until
 from ways_out_test import query, tell
 
 EMPTY_TABLE = "0800000004000400" "04000000"
 
 
-class NewStreamsTest(StoreCase):
-    def follow(self, name, *words, text=""):
-        """Returns the process, and a function that returns the lines that it has printed."""
-        file = self.folder / name
-        with file.open("w") as printed:
-            process = self.cleanup.enter_context(subprocess.Popen(
-                [PROGRAMS["halo"], "journal", *words], stdin=subprocess.PIPE, stdout=printed))
-        self.cleanup.callback(process.kill)
-        process.stdin.write(text.encode())
-        process.stdin.close()
-
-        def read():
-            self.assertIsNone(process.poll())
-            return lines(file.read_text().rpartition("\n")[0])
-        return process, read
-
+class NewStreamsTest(OfficeCase):
     def test_a_feed_has_the_new_streams_in_the_order_of_their_writes(self):
         schema = self.folder / "event.fbs"
         schema.write_text("table Event {} root_type Event;")
@@ -78,3 +64,61 @@ class NewStreamsTest(StoreCase):
               "the mirror has the metadata")
         following.kill()
         self.assertNotIn("tries again", following.stderr.read())
+
+    def renamed(self, store, name):
+        """Starts a release whose log 9 has that name. The former one has long been silent."""
+        if isinstance(store, Database):
+            store.sql("update halo_beats set at = at - interval '20 seconds'")
+        return self.office(store, f"extra={name}")
+
+    def test_an_empty_stream_takes_another_name_and_a_used_one_does_not(self):
+        for number, store in enumerate(self.empty_stores()):
+            first = self.office(store, "extra=tikets")
+            first.do("note n1")
+            reads = [self.follow(f"{number}{len(words)}", "cat", *store.flags, "--follow", *words)[1]
+                     for words in ([], ["--in-order"])]
+            until(lambda: all(read() for read in reads), "both have begun")
+            first.stop()
+            for name in "tickets", "tikets":
+                self.renamed(store, name).stop()
+                self.assertIn(f"\n{name} ", output("halo", "journal", "streams", *store.flags))
+            last = self.renamed(store, "tickets")
+            last.do("extra t1")
+            last.stop()
+            for read in reads:
+                until(lambda: ("tickets", "t1") in [(row["stream"], row.get("text"))
+                                                    for row in read()], "it has the new name")
+            self.assert_fails("stream 9 is called tikets here, but tickets in the store; it has "
+                              "records", "office", store.where, "extra=tikets")
+
+    def test_a_process_of_the_former_name_cannot_write_into_a_renamed_stream(self):
+        store = self.empty_stores()[1]
+        first = self.office(store, "extra=refunds")
+        first.do("note n1", "note n2")
+        self.assert_fails(f":{first.process.pid} and all others that declare it have stopped",
+                          "office", store.where, "extra=coupons")
+        first.process.send_signal(signal.SIGSTOP)
+        second = self.office(store, "extra=coupons")
+        print("extra refund", file=first.process.stdin, flush=True)
+        first.process.send_signal(signal.SIGCONT)
+        self.assertIn("another name", first.process.stdout.readline())
+        second.do("extra coupon")
+        self.assertEqual([row["text"] for row in cat(store, "--stream=coupons")], ["coupon"])
+
+    def test_a_stream_that_a_role_may_read_keeps_its_name(self):
+        store = self.empty_stores()[1]
+        self.office(store, "extra=refunds").stop()
+        store.sql("insert into halo_readers values ('analyst', 9); delete from halo_beats")
+        self.assert_fails("the role analyst may read it", "office", store.where, "extra=salaries")
+
+    def test_a_mirror_says_that_its_stream_has_another_name(self):
+        store, target = self.empty_stores()[1], Database(self.socket, self.folder / "target")
+        self.office(store, "extra=tikets").stop()
+        mirror = ["journal", "mirror", *store.flags, "--to-database-url-file", target.path]
+        following = self.start("halo", *mirror, "--stream=tikets", stderr=subprocess.PIPE)
+        until(lambda: query(target, "select to_regclass('halo_events.records')").strip(),
+              "it has begun")
+        self.renamed(store, "tickets").do("extra t1")
+        self.assertTrue(any("is now called tickets" in line for line in following.stderr))
+        output("halo", *mirror, "--stream=tickets", "--once")
+        self.assertEqual(query(target, "select stream from halo_events.records").split(), ["tickets"])

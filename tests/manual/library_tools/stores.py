@@ -8,7 +8,7 @@ import sqlite3
 import subprocess
 import sys
 import unittest
-from typing import Any
+from typing import Any, Callable
 
 sys.path += [str(pathlib.Path(__file__).resolve().parents[2] / name)
              for name in ("manual", "operations")]
@@ -93,6 +93,23 @@ class StoreCase(unittest.TestCase):
             stdout=subprocess.PIPE, stderr=stderr, text=True))
         self.cleanup.callback(process.kill)
         return process
+
+    def follow(self, name: str, *words: Any,
+               text: str = "") -> tuple[subprocess.Popen[bytes], Callable[[], list[Any]]]:
+        """Returns the process, and a function that returns the lines that it has printed."""
+        file = self.folder / name
+        with file.open("w") as printed:
+            process = self.cleanup.enter_context(subprocess.Popen(
+                [PROGRAMS["halo"], "journal", *words], stdin=subprocess.PIPE, stdout=printed))
+        self.cleanup.callback(process.kill)
+        assert process.stdin
+        process.stdin.write(text.encode())
+        process.stdin.close()
+
+        def read() -> list[Any]:
+            self.assertIsNone(process.poll())
+            return lines(file.read_text().rpartition("\n")[0])
+        return process, read
 
     def tell(self, shop: subprocess.Popen[str], line: str) -> None:
         assert shop.stdout

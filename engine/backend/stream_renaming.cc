@@ -1,4 +1,4 @@
-#include "engine/backend/renaming.h"
+#include "engine/backend/stream_renaming.h"
 
 #include <algorithm>
 
@@ -8,9 +8,9 @@
 
 namespace engine::inline libhalo {
 
-absl::StatusOr<std::vector<Renaming>> FindRenamings(const Catalogue& stored,
+absl::StatusOr<std::vector<StreamRenaming>> FindRenamings(const Catalogue& stored,
                                                     const Catalogue& wanted) {
-  std::vector<Renaming> renamings;
+  std::vector<StreamRenaming> renamings;
   for (const StreamSpec& spec : wanted) {
     const auto named = std::ranges::find(stored, spec.name, &StreamSpec::name);
     const auto numbered = std::ranges::find(stored, spec.id, &StreamSpec::id);
@@ -26,19 +26,19 @@ absl::StatusOr<std::vector<Renaming>> FindRenamings(const Catalogue& stored,
   return renamings;
 }
 
-absl::Status RenamingError(const Renaming& renaming, const std::string& why) {
+absl::Status RenamingError(const StreamRenaming& renaming, const std::string& why) {
   return absl::FailedPreconditionError(
       absl::StrFormat("stream %d is called %s here, but %s in the store; %s",
                       Raw(renaming.wanted.id), renaming.wanted.name, renaming.stored_name, why));
 }
 
-absl::Status RenamingWithRowsError(const Renaming& renaming) {
+absl::Status RenamingWithRowsError(const StreamRenaming& renaming) {
   return RenamingError(renaming,
                        "it has records, so keep that name, or give the new stream another number");
 }
 
-void LogRenamings(const std::vector<Renaming>& renamings) {
-  for (const Renaming& renaming : renamings) {
+void LogRenamings(const std::vector<StreamRenaming>& renamings) {
+  for (const StreamRenaming& renaming : renamings) {
     Log(Severity::kWarning, "an empty stream has taken another name",
         {{"stream", renaming.wanted.name}, {"former_name", renaming.stored_name}});
   }

@@ -12,20 +12,20 @@
 
 namespace engine::inline libhalo {
 
-struct Renaming {
+struct StreamRenaming {
   StreamSpec wanted;
   std::string stored_name;
 };
 
 // Returns the streams whose numbers are stored with other names. Fails with kFailedPrecondition if
 // a wanted name is stored with another number.
-absl::StatusOr<std::vector<Renaming>> FindRenamings(const Catalogue& stored,
+absl::StatusOr<std::vector<StreamRenaming>> FindRenamings(const Catalogue& stored,
                                                     const Catalogue& wanted);
 
 // Returns kFailedPrecondition. The message ends with `why`.
-absl::Status RenamingError(const Renaming& renaming, const std::string& why);
-absl::Status RenamingWithRowsError(const Renaming& renaming);
+absl::Status RenamingError(const StreamRenaming& renaming, const std::string& why);
+absl::Status RenamingWithRowsError(const StreamRenaming& renaming);
 
-void LogRenamings(const std::vector<Renaming>& renamings);
+void LogRenamings(const std::vector<StreamRenaming>& renamings);
 
 }  // namespace engine::inline libhalo

@@ -1,0 +1,193 @@
+"""An operator acts on a program's jobs, indexes and releases without the program's code."""
+
+import json
+
+from offices import OfficeCase, cat, jobs
+from stores import Database, output, run
+from machine import until
+
+MAIL = "mail/bookings.notes"
+ALL = ["count/notes", "expire/by-expiry", MAIL, "sweeper"]
+CHANGES = [["jobs", "pause", "mail"], ["jobs", "resume", "mail"], ["jobs", "skip", "mail", "1"],
+           ["jobs", "reset", "mail", "--to=1h", "--yes"], ["indexes", "drop", "bookings", "by-seat"],
+           ["releases", "retire", "1"]]
+LISTS = [["jobs"], ["indexes"], ["releases"]]
+
+
+def halo(store, *words):
+    return output("halo", *words, *store.flags)
+
+
+def texts(store, stream):
+    return [row["text"] for row in cat(store, "--stream", stream)]
+
+
+class OperatorTest(OfficeCase):
+    def at_rest(self, store, office, *words):
+        """Returns the program, which on a directory is stopped for the command."""
+        if isinstance(store, Database):
+            return office, halo(store, *words)
+        office.stop()
+        said = halo(store, *words)
+        return self.office(store, "jobs"), said
+
+    def working(self, store, *words):
+        office = self.office(store, "jobs", *words)
+        office.do("note n1")
+        until(lambda: [(name, job.get("lag", 0)) for name, job in jobs(store).items()
+                       if "leader" in job] == [(name, 0) for name in ALL], "all jobs work")
+        return office
+
+    def test_a_pause_stops_each_kind_of_job_in_all_processes(self):
+        store = self.empty_stores()[1]
+        first, second = self.working(store), self.office(store, "jobs")
+        until(lambda: jobs(store)[MAIL]["leader"].endswith(f":{first.process.pid}"), "it is named")
+        for name in "mail", "count", "expire", "sweeper":
+            self.assertRegex(halo(store, "jobs", "pause", name), f"^paused {name}")
+        self.assertEqual(halo(store, "jobs", "pause", MAIL), f"{MAIL} was paused already\n")
+        first.do("note n2", "book a held")
+        until(lambda: not any("leader" in job for job in jobs(store).values()), "nobody leads")
+        for office in first, second:
+            until(lambda: office.show()["paused"] == " ".join(ALL), "the health shows the pauses")
+            self.assertFalse(office.show()["sweeping"])
+        self.assertEqual(first.show()["sent"] + second.show()["sent"], "n1")
+        self.assertEqual((texts(store, "counted"), texts(store, "bookings")), (["1"], ["held"]))
+        self.assertRegex(halo(store, "jobs"), f"\n{MAIL} +yes +2")
+
+        first.stop()
+        for name in ALL:
+            self.assertEqual(halo(store, "jobs", "resume", name), f"resumed {name}\n")
+        until(lambda: second.show() == {"sent": "n2 held expired", "paused": "", "sweeping": True}
+              and len(texts(store, "counted")) == 2, "all jobs go on")
+        self.assertEqual(halo(store, "jobs", "resume", "mail"), f"{MAIL} was not paused\n")
+
+    def test_a_pause_outlasts_a_restart_and_a_new_name(self):
+        for store in self.empty_stores():
+            self.working(store).stop()
+            for name in "mail", "sweeper":
+                halo(store, "jobs", "pause", name)
+            office = self.office(store, "post")
+            office.do("note n2")
+            until(lambda: len(texts(store, "counted")) == 2, "the other jobs work")
+            shown = office.show()
+            self.assertEqual((shown["sent"], shown["sweeping"]), ("", False))
+            self.assertIn("post/bookings.notes", shown["paused"])
+            self.assertEqual([(name, job["paused"], "leader" in job)
+                              for name, job in jobs(store).items() if name in (MAIL, "sweeper")],
+                             [(MAIL, True, False), ("sweeper", True, False)])
+            office.stop()
+            halo(store, "jobs", "resume", "mail")
+            office = self.office(store, "post")
+            until(lambda: office.show()["sent"] == "n2", "the new name goes on")
+            self.assertNotIn(MAIL, jobs(store))
+
+    def test_skip_passes_only_the_named_event_and_reset_goes_to_a_time(self):
+        for store in self.empty_stores():
+            office = self.working(store)
+            office.do("book a bad", "note n2", "book b b2")
+            until(lambda: "error" in jobs(store)[MAIL], "the list has the error")
+            self.assertRegex(halo(store, "jobs"), f"{MAIL} +no +3 .* event 1 of bookings: no addr")
+            if not isinstance(store, Database):
+                office.stop()
+            for cause, *words in [
+                    ("bookings or notes", "skip", "mail", 1),
+                    ("event 2 is not waiting next", "skip", "mail", 2, "--stream=bookings"),
+                    ("no place in a stream", "skip", "sweeper", 1),
+                    ("no place in a stream", "reset", "expire", "--to=1h", "--yes"),
+                    ("has no job mial", "pause", "mial"),
+                    ("in the future", "reset", "mail", "--to=2999-01-01", "--yes")]:
+                self.assert_fails(cause, "halo", "jobs", *words, *store.flags)
+            skip = ["jobs", "skip", "mail", "1", "--stream=bookings"]
+            self.assertRegex(halo(store, *skip), f"^{MAIL} has skipped event 1 of bookings, .* a\n")
+            self.assert_fails("is not waiting next", "halo", *skip, *store.flags)
+            office = office if isinstance(store, Database) else self.office(store, "jobs")
+            until(lambda: office.show()["sent"].endswith("n2 b2")
+                  and jobs(store)[MAIL]["lag"] == 0, "the job goes on")
+
+            reset = ["jobs", "reset", "mail", "--to", cat(store, "--stream=bookings")[0]["at"]]
+            if isinstance(store, Database):
+                unasked = run("halo", *reset, *store.flags, text="")
+                self.assertRegex(unasked.stderr, "(?s)repeats 1 event.*--yes")
+                self.assertEqual(jobs(store)[MAIL]["lag"], 0)
+            office, said = self.at_rest(store, office, *reset, "--yes")
+            self.assertEqual(said.splitlines(), [
+                f"{MAIL} goes on with event 2 of {stream}, and so repeats 1 event"
+                for stream in ("bookings", "notes")])
+            again = "n1 n2 b2 n2 b2" if isinstance(store, Database) else "n2 b2"
+            until(lambda: office.show()["sent"] == again, "the job repeats both events")
+
+    def test_an_index_is_dropped(self):
+        for store in self.empty_stores():
+            self.office(store, "unique").stop()
+            self.assertRegex(halo(store, "indexes"), "bookings +by-seat +yes")
+            office = self.office(store)
+            self.assert_fails("no unique index by-day" if isinstance(store, Database) else "stopped",
+                              "halo", "indexes", "drop", "bookings", "by-day", *store.flags)
+            drop = ["indexes", "drop", "bookings", "by-seat"]
+            office, said = self.at_rest(store, office, *drop)
+            self.assertEqual(said, "dropped the unique index by-seat of bookings\n")
+            office.do("book a s1", "book b s1")
+            office.stop()
+            self.assertIn("dropped already", halo(store, *drop))
+            self.assertRegex(halo(store, "indexes"), "bookings +by-seat +no")
+
+    def test_a_release_is_retired_once_it_has_stopped(self):
+        for store in self.empty_stores():
+            old = self.office(store, "release=1")
+            if isinstance(store, Database):
+                new = self.office(store, "release=2")
+                listed = json.loads(halo(store, "releases", "-o", "json"))
+                self.assertEqual({(row["release"], int(row["process"].rpartition(":")[2]))
+                                  for row in listed["running"]},
+                                 {(1, old.process.pid), (2, new.process.pid)})
+                self.assert_fails("release 1 still runs", "halo", "releases", "retire", 2,
+                                  *store.flags)
+                old.stop()
+            else:
+                old.stop()
+                self.office(store, "release=2").stop()
+            self.assertRegex(halo(store, "releases"), "oldest release +1\n")
+            self.assert_fails("leave none to run", "halo", "releases", "retire", 3, *store.flags)
+            self.assertEqual(halo(store, "releases", "retire", 2),
+                             "release 2 is now the oldest that may run\n")
+            self.assertIn("was already", halo(store, "releases", "retire", 1))
+            self.assertRegex(halo(store, "releases"), "oldest release +2\n")
+            self.assert_fails("has been retired", "office", store.where, "release=1")
+
+    def test_lists_change_nothing_and_a_held_directory_is_only_listed(self):
+        for store in self.empty_stores():
+            office = self.working(store, "unique", "release=1")
+            for words in [] if isinstance(store, Database) else CHANGES:
+                self.assert_fails("the program must be stopped", "halo", *words, *store.flags)
+            for words in LISTS:
+                halo(store, *words)
+            office.stop()
+            before = store.contents()
+            self.assertEqual([name for name, job in jobs(store).items() if "leader" not in job], ALL)
+            for words in LISTS:
+                halo(store, *words)
+            self.assertEqual(store.contents(), before)
+
+    def test_a_change_leaves_a_restored_store_unconfirmed(self):
+        store = self.empty_stores()[0]
+        self.working(store).stop()
+        halo(store, "backup", self.folder / "backup.db")
+        halo(store, "restore-backup", self.folder / "backup.db")
+        halo(store, "jobs", "pause", "mail")
+        self.assertEqual(halo(store, "recover", "confirm", "--reason=a test", "--yes"),
+                         "confirmed the restore\n")
+        self.assertTrue(jobs(store)[MAIL]["paused"])
+
+    def test_no_command_makes_a_store_or_touches_a_servers(self):
+        directory, database = self.empty_stores()
+        empty = database.contents()
+        for words in CHANGES + LISTS:
+            for store in directory, database:
+                self.assertEqual(run("halo", *words, *store.flags).returncode, 1, words)
+        self.assertFalse(directory.path.exists())
+        self.assertEqual(database.contents(), empty)
+        output("halo-server", "migrate", "--data-dir", directory.path)
+        before = directory.contents()
+        for words in CHANGES + LISTS:
+            self.assert_fails("belongs to halo-server", "halo", *words, *directory.flags)
+        self.assertEqual(directory.contents(), before)
