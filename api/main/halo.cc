@@ -147,7 +147,7 @@ cli::Command Headings() {
   add("Store", {cli::AddAuditCommands, cli::AddBackupCommand, cli::AddDoctorCommand,
                 cli::AddJournalCommands, cli::AddRecoverCommands, cli::AddReplayCommand,
                 cli::AddRestoreBackupCommand, cli::AddStoreCommands});
-  add("Programs", {cli::AddJobCommands, cli::AddIndexCommands});
+  add("Programs", {cli::AddJobCommands, cli::AddIndexCommands, cli::AddReleaseCommands});
   return all;
 }
 

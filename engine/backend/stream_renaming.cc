@@ -9,7 +9,7 @@
 namespace engine::inline libhalo {
 
 absl::StatusOr<std::vector<StreamRenaming>> FindRenamings(const Catalogue& stored,
-                                                    const Catalogue& wanted) {
+                                                          const Catalogue& wanted) {
   std::vector<StreamRenaming> renamings;
   for (const StreamSpec& spec : wanted) {
     const auto named = std::ranges::find(stored, spec.name, &StreamSpec::name);

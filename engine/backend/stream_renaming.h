@@ -20,7 +20,7 @@ struct StreamRenaming {
 // Returns the streams whose numbers are stored with other names. Fails with kFailedPrecondition if
 // a wanted name is stored with another number.
 absl::StatusOr<std::vector<StreamRenaming>> FindRenamings(const Catalogue& stored,
-                                                    const Catalogue& wanted);
+                                                          const Catalogue& wanted);
 
 // Returns kFailedPrecondition. The message ends with `why`.
 absl::Status RenamingError(const StreamRenaming& renaming, const std::string& why);

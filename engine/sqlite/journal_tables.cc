@@ -44,7 +44,7 @@ absl::StatusOr<Catalogue> MergeCatalogue(Connection& connection, const Catalogue
 }
 
 absl::StatusOr<std::vector<StreamRenaming>> RenameEmptyStreams(Connection& connection,
-                                                         const Catalogue& wanted) {
+                                                               const Catalogue& wanted) {
   ASSIGN_OR_RETURN(const Catalogue stored, ReadCatalogue(connection));
   ASSIGN_OR_RETURN(std::vector<StreamRenaming> renamings, FindRenamings(stored, wanted));
   for (const StreamRenaming& renaming : renamings) {

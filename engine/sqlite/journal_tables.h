@@ -19,7 +19,7 @@ absl::StatusOr<Catalogue> MergeCatalogue(Connection& connection, const Catalogue
 // Gives each stream the name that `wanted` has for its number. Fails with kFailedPrecondition if
 // such a stream has had a row. Roll the transaction back then.
 absl::StatusOr<std::vector<StreamRenaming>> RenameEmptyStreams(Connection& connection,
-                                                         const Catalogue& wanted);
+                                                               const Catalogue& wanted);
 
 absl::StatusOr<std::vector<StreamTail>> ReadTails(Connection& connection,
                                                   const Catalogue& catalogue);

@@ -86,7 +86,7 @@ absl::StatusOr<std::shared_ptr<Engine>> OpenBackendAt(const std::string& where,
     const Catalogue stored = file::ReadCatalogue(where).value_or(Catalogue());
     RETURN_IF_ERROR(CheckSameProgram(stored, catalogue));
     return file::OpenAndRename(WithStoredReleases(catalogue, stored),
-                      {.dir = where, .clock = options.clock});
+                               {.dir = where, .clock = options.clock});
   }
   ASSIGN_OR_RETURN(const postgres::Options database, PostgresOptionsOf(where, options));
   ASSIGN_OR_RETURN(const Catalogue stored, postgres::ReadCatalogue(database));

@@ -82,12 +82,17 @@ void Store::Stop() {
   core_->Stop();
 }
 
-absl::Status StoreCore::Start(RuntimeSetup setup) {
+absl::Status StoreCore::StartRuntime(RuntimeSetup setup) {
   ASSIGN_OR_RETURN(runtime_, Runtime::Start(*backend_, std::move(setup)));
   tx_at_start_ = runtime_->main().Last()->tx;
   pages_ = std::make_unique<PageCache>(
       PageCacheOptions{.read = std::bind_front(ReadPageRows, std::ref(runtime_->journal())),
                        .post = std::bind_front(&Workers::Post, &readers_)});
+  return absl::OkStatus();
+}
+
+absl::Status StoreCore::Start(RuntimeSetup setup) {
+  RETURN_IF_ERROR(StartRuntime(std::move(setup)));
   restore_watch_ = std::make_unique<RestoreWatch>(*this);
   // A process that remembers an erasure never shows that person's key.
   erasures_.Look();

@@ -34,6 +34,8 @@ class StoreCore {
   // Returns the projections of the streams, and the hooks that wake subscribers.
   RuntimeSetup MakeSetup();
   absl::Status Start(RuntimeSetup setup);
+  // Starts only what reads and writes need. No job can run then, and there is no restore_watch().
+  absl::Status StartRuntime(RuntimeSetup setup);
   // Works as Store::Stop.
   void Stop();
 

@@ -34,7 +34,8 @@ absl::Status Readiness(StoreCore& core, const View& view) {
 }
 
 // A checkpoint or a pause that belongs to no listed job becomes a job that nobody leads.
-void AddLagsAndPauses(const StoreCore& core, const View& view, std::map<std::string, JobHealth>& jobs) {
+void AddLagsAndPauses(const StoreCore& core, const View& view,
+                      std::map<std::string, JobHealth>& jobs) {
   const Catalogue catalogue = core.declared().catalogue();
   const TableTree::Snapshots& checkpoints =
       TableImage::In(view, CheckpointTable()).rows_in_memory();
@@ -207,7 +208,8 @@ void AddOwnMetrics(StoreCore& core, const StoreHealth& health, Samples& metrics)
                   labels);
     metrics.Gauge("halo_job_failing", "Whether the job's last attempt failed.",
                   job.last_error.ok() ? 0 : 1, labels);
-    metrics.Gauge("halo_job_paused", "Whether an operator has paused the job.", job.is_paused ? 1 : 0, labels);
+    metrics.Gauge("halo_job_paused", "Whether an operator has paused the job.",
+                  job.is_paused ? 1 : 0, labels);
     if (job.lag) {
       metrics.Gauge("halo_job_lag_events", "Events after the job's checkpoint.", *job.lag, labels);
     }

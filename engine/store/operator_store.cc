@@ -23,9 +23,15 @@ namespace {
 constexpr Duration kOperatorTimeout = std::chrono::seconds(30);
 // An operator's machine may be this far ahead of the store's clock.
 constexpr Duration kOperatorClockSkew = std::chrono::seconds(5);
+// A process that was silent for longer is not listed as running.
+constexpr Duration kListedSilence = std::chrono::seconds(3);
 
 Deadline OperatorDeadline() {
   return Deadline::After(kOperatorTimeout);
+}
+
+Declarations OwnTablesIn(const Catalogue& stored) {
+  return Declarations::MakeUnchecked(OwnTables(HasReleaseStream(stored)), {});
 }
 
 // One of the library's tables, folded once.
@@ -67,7 +73,7 @@ StoredCheckpoint CheckpointIn(const StoredJob& job, std::span<const JobPlace> pl
 }  // namespace
 
 absl::StatusOr<Catalogue> CatalogueForOperator(Catalogue stored) {
-  for (const StreamSpec& own : CatalogueWithOwnLogs(Declarations::MakeUnchecked(OwnTables(), {}))) {
+  for (const StreamSpec& own : CatalogueWithOwnLogs(OwnTablesIn(stored))) {
     const auto found = std::ranges::find(stored, own.id, &StreamSpec::id);
     if (found == stored.end() || found->name != own.name) {
       return absl::FailedPreconditionError(
@@ -131,11 +137,32 @@ absl::StatusOr<std::vector<RecordedIndex>> ListUniqueIndexes(Engine& engine) {
   return indexes;
 }
 
+absl::StatusOr<ReleaseReport> ListReleases(Engine& engine) {
+  Releases row;
+  if (HasReleaseStream(engine.journal().catalogue())) {
+    ASSIGN_OR_RETURN(const FoldedTable releases, FoldedTable::Read(engine, ReleaseTable()));
+    row = releases.reader().Get(ReleaseTable(), kReleasesKey);
+  }
+  ASSIGN_OR_RETURN(Activity activity, ActivityOf(engine));
+  Roster roster;
+  roster.SetHeard({.pulse = std::move(activity.pulse),
+                   .self = "",
+                   .at = SystemClock().SinceBoot(),
+                   .patience = kListedSilence});
+  const std::optional<Peers> peers = Peers::Of(roster);
+  if (!peers) {
+    return absl::UnavailableError("the heartbeats that were read are outdated already");
+  }
+  return ReleaseReport{row.oldest, row.candidate, row.newest, row.since,
+                       peers->RunningSince(peers->now())};
+}
+
 absl::StatusOr<OperatorStore> OperatorStore::Open(std::shared_ptr<Engine> engine) {
-  auto core = std::make_shared<StoreCore>(std::move(engine),
-                                          Declarations::MakeUnchecked(OwnTables(), {}), StoreOptions());
+  Declarations declared = OwnTablesIn(engine->journal().catalogue());
+  auto core = std::make_shared<StoreCore>(std::move(engine), std::move(declared), StoreOptions());
   RuntimeSetup setup = core->MakeSetup();
-  setup.options.heartbeat.replica = "command." + NewUuidV7(SystemClock().Now(), SystemRandom());
+  setup.options.heartbeat.replica =
+      std::string(kCommandPrefix) + NewUuidV7(SystemClock().Now(), SystemRandom());
   RETURN_IF_ERROR(core->StartRuntime(std::move(setup)));
   return OperatorStore(std::move(core));
 }
@@ -163,10 +190,11 @@ absl::StatusOr<bool> OperatorStore::SetPaused(const StoredJob& job, bool is_paus
 
 absl::StatusOr<Record> OperatorStore::SkipEvent(const StoredJob& job, const JobPlace& place,
                                                 Position event) {
-  StreamWalk walk(core_->runtime().journal(), {.stream = place.stream.id,
-                                               .after = {place.after.position(), place.after.digest()},
-                                               .last = {place.end},
-                                               .page_rows = 1});
+  StreamWalk walk(core_->runtime().journal(),
+                  {.stream = place.stream.id,
+                   .after = {place.after.position(), place.after.digest()},
+                   .last = {place.end},
+                   .page_rows = 1});
   const absl::StatusOr<const Record*> next = walk.Next(OperatorDeadline());
   RETURN_IF_ERROR(WithStreamName({place.stream}, next.status()));
   RETURN_IF_ERROR(CommitSkip(*core_, CheckpointIn(job, {&place, 1}), place.after, *next, event));
@@ -181,6 +209,10 @@ absl::StatusOr<MergedCheckpoint> OperatorStore::ResetJob(const StoredJob& job,
 absl::StatusOr<bool> OperatorStore::DropUniqueIndex(const std::string& table,
                                                     const std::string& name) {
   return engine::DropUniqueIndex(*core_, table, name);
+}
+
+absl::StatusOr<std::uint32_t> OperatorStore::RetireReleasesBefore(std::uint32_t release) {
+  return engine::RetireReleasesBefore(*core_, release);
 }
 
 }  // namespace engine::inline libhalo

@@ -12,13 +12,12 @@
 
 #include "engine/backend/engine.h"
 #include "engine/checkpoint.h"
+#include "engine/store/releases.h"
 
 namespace engine::inline libhalo {
 
-class StoreCore;
-
-// Returns the streams to open a program's store with. Fails with kFailedPrecondition if it lacks one
-// of the library's, because only a program may add those.
+// Returns the streams to open a program's store with. Fails with kFailedPrecondition if it lacks
+// one of the library's, because only a program may add those.
 absl::StatusOr<Catalogue> CatalogueForOperator(Catalogue stored);
 
 // A job's place in one of the streams that it follows.
@@ -30,7 +29,7 @@ struct JobPlace {
 
 struct StoredJob {
   std::string lease;
-  std::vector<JobPlace> places = {};  // Only a subscriber or an outbox has any.
+  std::vector<JobPlace> places = {};          // Only a subscriber or an outbox has any.
   std::vector<std::string> pause_names = {};  // As engine/store/jobs/job_pause.h has them.
   bool is_paused = false;
   bool is_led = false;
@@ -56,9 +55,11 @@ absl::StatusOr<StoredJob> FindJob(Engine& engine, const std::string& name);
 // a time in the future.
 absl::StatusOr<MergedCheckpoint> FindPlaceAt(Engine& engine, const StoredJob& job, Timestamp time);
 absl::StatusOr<std::vector<RecordedIndex>> ListUniqueIndexes(Engine& engine);
+// A data directory does not tell what runs.
+absl::StatusOr<ReleaseReport> ListReleases(Engine& engine);
 
 // It makes the operator's writes, and does none of the other work of an open Store: it runs no
-// maintenance, raises no barrier, repeats no erasure, and vouches for nothing.
+// maintenance, repeats no erasure, and vouches for nothing. Only a retirement raises a barrier.
 class OperatorStore {
  public:
   // REQUIRES: `engine` was opened with CatalogueForOperator.
@@ -73,6 +74,8 @@ class OperatorStore {
   absl::StatusOr<MergedCheckpoint> ResetJob(const StoredJob& job, const MergedCheckpoint& after);
   // Works as Store::DropUniqueIndex, and returns whether the index was in force.
   absl::StatusOr<bool> DropUniqueIndex(const std::string& table, const std::string& name);
+  // Works as that of engine/store/releases.h.
+  absl::StatusOr<std::uint32_t> RetireReleasesBefore(std::uint32_t release);
 
  private:
   explicit OperatorStore(std::shared_ptr<StoreCore> core) : core_(std::move(core)) {}

@@ -86,13 +86,17 @@ const StateTable<Checkpoint>& CheckpointTable() {
   return *table;
 }
 
-absl::StatusOr<Declarations> DeclareWithOwnTables(std::vector<Stream> streams,
-                                                  const StoreOptions& options) {
+std::vector<Stream> OwnTables(bool has_releases) {
   std::vector<Stream> own = {CheckpointTable(), UniqueIndexTable()};
-  if (options.release != 0) {
+  if (has_releases) {
     own.push_back(ReleaseTable());
   }
-  return Declarations::Make(std::move(streams), options, own);
+  return own;
+}
+
+absl::StatusOr<Declarations> DeclareWithOwnTables(std::vector<Stream> streams,
+                                                  const StoreOptions& options) {
+  return Declarations::Make(std::move(streams), options, OwnTables(options.release != 0));
 }
 
 bool HasReleaseStream(const Catalogue& catalogue) {

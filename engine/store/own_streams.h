@@ -19,6 +19,8 @@ const StateTable<Checkpoint>& CheckpointTable();
 // Makes the audit lane verify the hash chain of Store::AuditLog().
 void AddAuditLog(RuntimeSetup& setup);
 
+std::vector<Stream> OwnTables(bool has_releases);
+
 // These two add the streams that every store has to those of a program.
 absl::StatusOr<Declarations> DeclareWithOwnTables(std::vector<Stream> streams,
                                                   const StoreOptions& options);

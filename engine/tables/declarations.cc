@@ -139,6 +139,11 @@ absl::StatusOr<Declarations> Declarations::Make(std::vector<Stream> declared,
   RETURN_IF_ERROR(CheckOnDisk(declared, options));
   RETURN_IF_ERROR(CheckDeclared(declared, options));
   declared.insert(declared.end(), own.begin(), own.end());
+  return MakeUnchecked(declared, options);
+}
+
+Declarations Declarations::MakeUnchecked(const std::vector<Stream>& declared,
+                                         const StoreOptions& options) {
   Declarations made;
   const auto place = [&made](const Stream& one, Place::Kind kind, const TableSpecPtr& table,
                              std::size_t slot) {

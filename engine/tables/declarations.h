@@ -42,6 +42,9 @@ class Declarations {
   static absl::StatusOr<Declarations> Make(std::vector<Stream> declared,
                                            const StoreOptions& options,
                                            const std::vector<Stream>& own = {});
+  // This is for the store's own streams alone.
+  static Declarations MakeUnchecked(const std::vector<Stream>& declared,
+                                    const StoreOptions& options);
 
   // These two have the streams of the journal, in the same order.
   const std::vector<Stream>& streams() const { return streams_; }

@@ -104,8 +104,7 @@ bool MayInclude(const SourceFile& file, std::string_view header) {
   // The tools decode the streams that the library adds to a program's store.
   return file.IsUnder("api/cli/store") &&
          (to == "library" || header == "engine/store/own_streams.h" ||
-          header == "engine/store/operator_store.h" ||
-          header == "engine/tables/metadata_log.h");
+          header == "engine/store/operator_store.h" || header == "engine/tables/metadata_log.h");
 }
 
 // Returns why `file` may not have `include`, or nothing.

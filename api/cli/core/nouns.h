@@ -23,6 +23,7 @@ void AddKillCommands(Command& halo);
 void AddLoginCommands(Command& halo);
 void AddPolicyCommands(Command& halo);
 void AddRecoverCommands(Command& halo);
+void AddReleaseCommands(Command& halo);
 void AddReplayCommand(Command& halo);
 void AddRequestCommands(Command& halo);
 void AddRestoreBackupCommand(Command& halo);

@@ -78,13 +78,13 @@ class OrderedStreams {
                                              .after = BoundAt(after),
                                              .last = BoundAt(EndOfStream(tails, id)),
                                              .passes_gap = is_first},
- filter);
+                         filter);
     }
     return walks;
   }
 
-  // Moves past the rows that `--since` has left out, so that no later command prints them. They come
-  // before all that it prints. REQUIRES: each walk has been asked for its first row.
+  // Moves past the rows that `--since` has left out, so that no later command prints them. They
+  // come before all that it prints. REQUIRES: each walk has been asked for its first row.
   void PassOlderRows(const std::vector<FollowedWalk>& walks) {
     for (const FollowedWalk& walk : walks) {
       if (const auto& after = walk.after_older()) {

@@ -96,8 +96,9 @@ absl::Status FilteredWalk::FindEventsOfKey(engine::Position after, engine::Deadl
   }
   std::vector<engine::Position> found;
   while (newest > after) {
-    ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,
-                     ReadKeyRows(*journal_, options_.stream, newest, engine::kWalkPageRows, deadline));
+    ASSIGN_OR_RETURN(
+        const std::vector<engine::Record> rows,
+        ReadKeyRows(*journal_, options_.stream, newest, engine::kWalkPageRows, deadline));
     for (const engine::Record& row : rows) {
       if (row.position > after) {
         found.push_back(row.position);

@@ -1,6 +1,6 @@
-// FilteredWalk reads the rows of a stream that `--key` and `--since` choose. It reads the first page
-// in order, which checks the place from which it goes on, and then searches where it can.
-// One thread; blocks.
+// FilteredWalk reads the rows of a stream that `--key` and `--since` choose. It reads the first
+// page in order, which checks the place from which it goes on, and then searches where it can. One
+// thread; blocks.
 
 #pragma once
 

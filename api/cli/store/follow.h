@@ -61,7 +61,9 @@ class FollowedWalk {
  public:
   FollowedWalk(FollowedStore& store, engine::StreamSpec stream, engine::WalkOptions options,
                RowFilter filter = {})
-      : store_(&store), stream_(std::move(stream)), walk_(store.journal(), std::move(options), std::move(filter)) {}
+      : store_(&store),
+        stream_(std::move(stream)),
+        walk_(store.journal(), std::move(options), std::move(filter)) {}
 
   absl::StatusOr<const engine::Record*> Peek(engine::Deadline deadline);
   const engine::Record& Take() { return page_[taken_++]; }

@@ -53,9 +53,9 @@ absl::Status IndexesDrop(const IndexFlags& flags, Format format, std::ostream& o
   }
   ASSIGN_OR_RETURN(auto store, engine::OperatorStore::Open(opened));
   ASSIGN_OR_RETURN(const bool is_changed, store.DropUniqueIndex(flags.table, flags.index));
-  return PrintResult(
-      JsonValue(JsonObject{{"table", flags.table}, {"index", flags.index}, {"changed", is_changed}}),
-      format, out, PrintDroppedIndex);
+  return PrintResult(JsonValue(JsonObject{
+                         {"table", flags.table}, {"index", flags.index}, {"changed", is_changed}}),
+                     format, out, PrintDroppedIndex);
 }
 
 }  // namespace

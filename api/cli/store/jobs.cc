@@ -53,7 +53,11 @@ JsonObject JsonOfJob(const engine::StoredJob& job) {
 
 void PrintJobs(const JsonValue& result, std::ostream& out) {
   PrintList(ListAt(result, "jobs"),
-            {{"JOB", "job"}, {"PAUSED", "paused"}, {"LAG", "lag"}, {"LEADER", "leader"}, {"ERROR", "error"}},
+            {{"JOB", "job"},
+             {"PAUSED", "paused"},
+             {"LAG", "lag"},
+             {"LEADER", "leader"},
+             {"ERROR", "error"}},
             "no jobs", out);
 }
 
@@ -87,7 +91,8 @@ absl::Status JobsSetPaused(const JobFlags& flags, Format format, std::ostream& o
       format, out, PrintJobPause);
 }
 
-absl::StatusOr<engine::StoredJob> FindJobWithPlaces(engine::Engine& store, const std::string& name) {
+absl::StatusOr<engine::StoredJob> FindJobWithPlaces(engine::Engine& store,
+                                                    const std::string& name) {
   ASSIGN_OR_RETURN(engine::StoredJob job, engine::FindJob(store, name));
   if (job.places.empty()) {
     return absl::FailedPreconditionError("the job " + job.lease +

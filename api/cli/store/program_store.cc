@@ -9,7 +9,8 @@ absl::StatusOr<std::unique_ptr<engine::Engine>> OpenProgramStore(const StorageFl
   return OpenStore(flags, Stores::kProgramOnly);
 }
 
-absl::StatusOr<std::shared_ptr<engine::Engine>> OpenProgramStoreForWriting(const StorageFlags& flags) {
+absl::StatusOr<std::shared_ptr<engine::Engine>> OpenProgramStoreForWriting(
+    const StorageFlags& flags) {
   auto opened = OpenStoreForWriting(flags, Stores::kProgramOnly);
   if (opened.ok()) {
     return std::shared_ptr<engine::Engine>(*std::move(opened));

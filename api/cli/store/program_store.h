@@ -12,7 +12,8 @@ namespace api::cli {
 // Both block, and fail as OpenStore does. They create no store, and add no stream to one.
 absl::StatusOr<std::unique_ptr<engine::Engine>> OpenProgramStore(const StorageFlags& flags);
 // On a data directory it fails while the program runs, and says so.
-absl::StatusOr<std::shared_ptr<engine::Engine>> OpenProgramStoreForWriting(const StorageFlags& flags);
+absl::StatusOr<std::shared_ptr<engine::Engine>> OpenProgramStoreForWriting(
+    const StorageFlags& flags);
 
 // Adds a subcommand that fills the flags of its parent, so that the store can be named before or
 // after its word. The flags have the member `store`.

@@ -71,7 +71,8 @@ class Renamer {
   bool waits() const { return waits_; }
 
  private:
-  absl::Status Check(pqxx::nontransaction& work, const std::string& in, const StreamRenaming& renaming) {
+  absl::Status Check(pqxx::nontransaction& work, const std::string& in,
+                     const StreamRenaming& renaming) {
     const StreamId id = renaming.wanted.id;
     if (!GUARD("postgres.renames-empty",
                work.exec(absl::StrFormat(kHasHadRowsSql, in, Raw(id))).empty())) {
@@ -79,9 +80,9 @@ class Renamer {
     }
     const pqxx::result role = work.exec(absl::StrFormat(kGrantedRoleSql, in, Raw(id)));
     if (!GUARD("postgres.renames-ungranted", role.empty())) {
-      return RenamingError(
-          renaming, absl::StrFormat("the role %s may read it, so take that grant back first",
-                                    role[0][0].as<std::string>()));
+      return RenamingError(renaming,
+                           absl::StrFormat("the role %s may read it, so take that grant back first",
+                                           role[0][0].as<std::string>()));
     }
     const pqxx::result beat = work.exec(absl::StrFormat(
         kNewestBeatOfStreamSql, in, Raw(id), kSilenceBeforeRenaming / std::chrono::seconds(1)));

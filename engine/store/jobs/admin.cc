@@ -48,9 +48,10 @@ absl::StatusOr<JobList::Claim> CheckNotRunning(StoreCore& core, const StoredChec
   // A paused job has no leader, so its lease does not tell whether a process still has it.
   ASSIGN_OR_RETURN(const Fetched latest,
                    FetchAndWait(core, {core.runtime().main(), core.NewDeadline()}));
-  if (GUARD_AGAINST("library.keeps-paused-job", JobPause(stored.lease, stored.Keys()).HoldsIn(*latest.view))) {
-    return absl::FailedPreconditionError("the job " + stored.lease +
-                                         " is paused; end it in all processes, and resume it first");
+  if (GUARD_AGAINST("library.keeps-paused-job",
+                    JobPause(stored.lease, stored.Keys()).HoldsIn(*latest.view))) {
+    return absl::FailedPreconditionError(
+        "the job " + stored.lease + " is paused; end it in all processes, and resume it first");
   }
   Leases& leases = core.runtime().engine().leases();
   Fence term{stored.lease, kRemoverOfJob, 0};

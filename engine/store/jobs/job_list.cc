@@ -140,7 +140,8 @@ absl::Status ShareJobStatus(KeyValue& rows, const std::string& lease, const absl
                   kJobErrorLifetime, deadline);
 }
 
-absl::StatusOr<std::optional<absl::Status>> ReadJobError(KeyValue& rows, const std::string& lease, Deadline deadline) {
+absl::StatusOr<std::optional<absl::Status>> ReadJobError(KeyValue& rows, const std::string& lease,
+                                                         Deadline deadline) {
   ASSIGN_OR_RETURN(const std::optional<Entry> row, rows.Get(JobErrorKey(lease), deadline));
   std::optional<absl::Status> error;
   if (row && !row->value.empty()) {

@@ -70,6 +70,7 @@ inline constexpr Duration kJobErrorLifetime = std::chrono::minutes(5);
 // Stores how a job's last attempt ended, for FetchErrors. Blocks, and fails as KeyValue does.
 absl::Status ShareJobStatus(KeyValue& rows, const std::string& lease, const absl::Status& status);
 // Returns that status, unless it is OK or has expired.
-absl::StatusOr<std::optional<absl::Status>> ReadJobError(KeyValue& rows, const std::string& lease, Deadline deadline);
+absl::StatusOr<std::optional<absl::Status>> ReadJobError(KeyValue& rows, const std::string& lease,
+                                                         Deadline deadline);
 
 }  // namespace engine::inline libhalo

@@ -27,7 +27,8 @@ struct TermKeeper {
 
   void WatchPause() const {
     Add(Deadline::After(kJobLookInterval), [self = *this] {
-      if (GUARD_AGAINST("library.pause-ends-term", self.pause->Look(*self.core.runtime().main().Last()))) {
+      if (GUARD_AGAINST("library.pause-ends-term",
+                        self.pause->Look(*self.core.runtime().main().Last()))) {
         Candidate::End(*self.term);
       }
       self.WatchPause();
@@ -130,8 +131,10 @@ void LeasedJob::Campaign(const std::string& holder) {
     has_stopped_ = true;
     return stopped_.SignalAll();
   }
-  if (GUARD_AGAINST("library.pause-stops-campaign", pause_->Look(*core_->runtime().main().Last()))) {
-    return AddTimer(Deadline::After(kJobLookInterval), [this, holder] { Campaign(holder); }, stop_.get_token());
+  if (GUARD_AGAINST("library.pause-stops-campaign",
+                    pause_->Look(*core_->runtime().main().Last()))) {
+    return AddTimer(
+        Deadline::After(kJobLookInterval), [this, holder] { Campaign(holder); }, stop_.get_token());
   }
   candidate_->TryToWin(holder, [this, holder](const std::shared_ptr<Term>& won, Duration pause) {
     won == nullptr ? CampaignAfter(pause, holder) : BeginTerm(won);

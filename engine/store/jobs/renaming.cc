@@ -1,6 +1,8 @@
 #include "engine/store/jobs/renaming.h"
 
+#include "engine/base/guard.h"
 #include "engine/base/logging.h"
+#include "engine/store/jobs/job_pause.h"
 #include "engine/store/own_streams.h"
 
 namespace engine::inline libhalo {
@@ -14,6 +16,10 @@ std::string CheckpointKey(const std::string& job, const Stream& stream) {
 
 bool HasMark(const Reader& state, const std::string& job, const Stream& stream) {
   return IsMarkOfRenaming(state.Find(CheckpointTable(), CheckpointKey(job, stream)));
+}
+
+bool IsNamePaused(const Reader& state, const std::string& job, const Stream& stream) {
+  return state.Find(CheckpointTable(), PauseKeyOf(CheckpointKey(job, stream))) != nullptr;
 }
 
 // Returns the name that took the job's checkpoint, or an empty text if no row names one.
@@ -120,6 +126,9 @@ void Renaming::TakeBack(const Reader& state, const Stream& stream, Changes& chan
     return;
   }
   const std::string holder = HolderOf(state, stored_.job, stream);
+  if (GUARD_AGAINST("library.pause-outlasts-rollback", IsNamePaused(state, holder, stream))) {
+    return;
+  }
   const std::optional<Peers> peers = Peers::Of(core_->runtime().roster());
   if (!holder.empty() && peers && peers->HasEnded(WordOfJob(holder), mark->second.at)) {
     MoveCheckpoint(state, stream, holder, stored_.job, changes);
@@ -150,9 +159,10 @@ absl::Status Renaming::CheckHasPlace(const Reader& state) {
         "or reset this job");
   }
   return RetryAfter(kRenamedJobPause,
-                    absl::FailedPreconditionError("the job " + *holder +
-                                                  " has taken over; this one goes on 20 seconds "
-                                                  "after the last process that runs it"));
+                    absl::FailedPreconditionError(
+                        "the job " + *holder +
+                        " has taken over; this one goes on 20 seconds "
+                        "after the last process that runs it, unless that job is paused"));
 }
 
 }  // namespace engine::inline libhalo

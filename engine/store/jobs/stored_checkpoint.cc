@@ -73,7 +73,8 @@ absl::StatusOr<StoredCheckpoint> CheckpointOfJob(StoreCore& core, const std::str
   return StoredCheckpoint{name, std::move(events), std::move(lease)};
 }
 
-std::map<std::string, StreamId> StreamsOfLease(const Catalogue& catalogue, const std::string& lease) {
+std::map<std::string, StreamId> StreamsOfLease(const Catalogue& catalogue,
+                                               const std::string& lease) {
   std::map<std::string, StreamId> streams;
   const std::size_t names = lease.rfind('/') + 1;
   for (std::size_t begin = names, end = 0; end != std::string::npos; begin = end + 1) {

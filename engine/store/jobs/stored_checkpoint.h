@@ -34,7 +34,8 @@ absl::StatusOr<StoredCheckpoint> CheckpointOfJob(StoreCore& core, const std::str
 
 // A subscriber's lease ends with the names of its streams. Returns those streams by the keys of
 // their checkpoints, or nothing if the catalogue lacks one.
-std::map<std::string, StreamId> StreamsOfLease(const Catalogue& catalogue, const std::string& lease);
+std::map<std::string, StreamId> StreamsOfLease(const Catalogue& catalogue,
+                                               const std::string& lease);
 
 // A job that another name has taken over keeps this as its checkpoint. No stream reaches it.
 inline Checkpoint MarkOfRenaming() {

@@ -27,10 +27,13 @@ struct Booking {
   std::optional<engine::Timestamp> expires;
 };
 
-const engine::EventTable<Booking> kBookings(1, "bookings", [](const Booking&, const engine::Record& event) {
-  const bool is_held = event.payload.view() == "held";
-  return Booking{std::string(event.payload.view()), is_held ? std::optional(event.at) : std::nullopt};
-});
+const engine::EventTable<Booking> kBookings(1, "bookings",
+                                            [](const Booking&, const engine::Record& event) {
+                                              const bool is_held = event.payload.view() == "held";
+                                              return Booking{
+                                                  std::string(event.payload.view()),
+                                                  is_held ? std::optional(event.at) : std::nullopt};
+                                            });
 const engine::DueIndex<Booking> kByExpiry(kBookings, "by-expiry", &Booking::expires);
 const engine::UniqueIndex<Booking> kBySeat(kBookings, "by-seat", &Booking::seat);
 const engine::EventLog kNotes(2, "notes");

@@ -186,8 +186,8 @@ class OperatorTest(OfficeCase):
                 self.assertEqual(run("halo", *words, *store.flags).returncode, 1, words)
         self.assertFalse(directory.path.exists())
         self.assertEqual(database.contents(), empty)
-        output("halo-server", "migrate", "--data-dir", directory.path)
-        before = directory.contents()
+        output("halo-server", "migrate", "--new-store", *database.flags)
+        before = database.contents()
         for words in CHANGES + LISTS:
-            self.assert_fails("belongs to halo-server", "halo", *words, *directory.flags)
-        self.assertEqual(directory.contents(), before)
+            self.assert_fails("halo-server", "halo", *words, *database.flags)
+        self.assertEqual(database.contents(), before)
