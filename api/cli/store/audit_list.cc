@@ -7,6 +7,7 @@
 
 #include "api/cli/core/report.h"
 #include "api/cli/core/terminal.h"
+#include "api/cli/store/time_flag.h"
 #include "api/common/flag.h"
 #include "api/common/json_path.h"
 #include "api/common/terminal_text.h"

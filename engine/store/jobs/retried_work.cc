@@ -30,7 +30,7 @@ absl::StatusOr<JobWait> RetriedWork::CatchUpAndAttempt(ViewPtr view, Term& term)
     view = latest.view;
     has_caught_up_ = true;
   }
-  if (GUARD_AGAINST("library.pause-stops-attempt", IsPausedIn(*view))) {
+  if (IsPausedIn(*view)) {
     Candidate::End(term);
     return JobWait();
   }

@@ -10,6 +10,7 @@
 //   book KEY TEXT N   appends the text N times to that key of `bookings`; `held` is due at once
 //   note TEXT         appends the text to `notes`, and `extra TEXT` to the log 9
 //   put KEY TEXT      puts the text into `settings`, or without one removes the key
+//   remove            removes the job `count`
 //   show              prints what the jobs have done in this process, and their health, as JSON
 
 #include <atomic>
@@ -19,6 +20,7 @@
 #include "engine/base/await.h"
 #include "engine/base/mutex.h"
 #include "engine/store.h"
+#include "engine/store/peers.h"
 
 namespace {
 
@@ -72,6 +74,9 @@ class Office {
     std::istringstream(line) >> verb >> first >> second >> times;
     if (verb == "show") {
       return Show();
+    }
+    if (verb == "remove") {
+      return store_->RemoveJob("count", {kNotes}).ToString();
     }
     engine::Changes changes;
     if (verb == "book") {
@@ -143,6 +148,7 @@ class Office {
 
 int main(int argc, char** argv) {
   engine::SetLogLevel(engine::Severity::kError);
+  engine::absence_time = std::chrono::seconds(1);
   Office office;
   if (const absl::Status opened = office.Open(argv[1], {argv + 2, argv + argc}); !opened.ok()) {
     std::cerr << opened << "\n";

@@ -1,6 +1,7 @@
 """An operator acts on a program's jobs, indexes and releases without the program's code."""
 
 import json
+import time
 
 from offices import OfficeCase, cat, jobs
 from stores import Database, output, run
@@ -80,6 +81,31 @@ class OperatorTest(OfficeCase):
             office = self.office(store, "post")
             until(lambda: office.show()["sent"] == "n2", "the new name goes on")
             self.assertNotIn(MAIL, jobs(store))
+
+    def test_a_pause_outlasts_a_rollback_to_a_former_name(self):
+        store = self.empty_stores()[0]
+        self.working(store).stop()
+        office = self.office(store, "post")
+        until(lambda: MAIL not in jobs(store), "the new name has taken over")
+        office.stop()
+        halo(store, "jobs", "pause", "post")
+        office = self.office(store, "jobs")
+        office.do("note n2")
+        until(lambda: "error" in jobs(store).get(MAIL, {}), "the former name waits")
+        time.sleep(5)  # Without the pause, it would take its place back after three seconds.
+        self.assertEqual(office.show()["sent"], "")
+        office, _ = self.at_rest(store, office, "jobs", "resume", "post")
+        until(lambda: office.show()["sent"] == "n2", "the former name goes on")
+
+    def test_a_paused_job_is_not_removed(self):
+        store = self.empty_stores()[1]
+        self.working(store).stop()
+        office = self.office(store)
+        halo(store, "jobs", "pause", "count")
+        self.assertIn("is paused", office.ask("remove"))
+        halo(store, "jobs", "resume", "count")
+        self.assertEqual(office.ask("remove"), "OK")
+        self.assertEqual(list(jobs(store)), ALL[1:])
 
     def test_skip_passes_only_the_named_event_and_reset_goes_to_a_time(self):
         for store in self.empty_stores():
