@@ -28,15 +28,11 @@ class FiltersTest(OfficeCase):
                               and key in (None, row.get("key"))]
                     flags = [f"--key={key}"] * bool(key) + [f"--since={since}"] * bool(since)
                     self.assertEqual(plain(*flags), wanted, words + flags)
-            late = cat(store, "--in-order", "--since", cat(store, "--key=a", "--stream=bookings")[-1]["at"])
+            newest = cat(store, "--key=a", "--stream=bookings")[-1]["at"]
+            late = cat(store, "--in-order", "--since", newest)
             self.assertEqual(cat(store, "--in-order", "--from", late[0]["checkpoint"]), late[1:])
-            for cause, flag in ("--since takes a time", "--since=noon"), ("not be empty", "--key="):
-                self.assertIn(cause, self.refusal(store, flag))
-
-    def refusal(self, store, flag):
-        name, _, value = flag.partition("=")
-        return self.assert_fails("", "halo", "journal", "cat", *store.flags, name, value,
-                                 code=2).stderr
+            for cause, *words in ("takes a time", "--since", "noon"), ("be empty", "--key", ""):
+                self.assert_fails(cause, "halo", "journal", "cat", *store.flags, *words, code=2)
 
     def test_they_do_not_read_what_a_search_leaves_out(self):
         store = self.empty_stores()[1]

@@ -23,6 +23,11 @@ def texts(store, stream):
     return [row["text"] for row in cat(store, "--stream", stream)]
 
 
+def running(store):
+    listed = json.loads(halo(store, "releases", "-o", "json"))["running"]
+    return {(row["release"], row["process"].rpartition(":")[2]) for row in listed}
+
+
 class OperatorTest(OfficeCase):
     def at_rest(self, store, office, *words):
         """Returns the program, which on a directory is stopped for the command."""
@@ -115,14 +120,14 @@ class OperatorTest(OfficeCase):
             self.assertRegex(halo(store, "jobs"), f"{MAIL} +no +3 .* event 1 of bookings: no addr")
             if not isinstance(store, Database):
                 office.stop()
-            for cause, *words in [
-                    ("bookings or notes", "skip", "mail", 1),
-                    ("event 2 is not waiting next", "skip", "mail", 2, "--stream=bookings"),
-                    ("no place in a stream", "skip", "sweeper", 1),
-                    ("no place in a stream", "reset", "expire", "--to=1h", "--yes"),
-                    ("has no job mial", "pause", "mial"),
-                    ("in the future", "reset", "mail", "--to=2999-01-01", "--yes")]:
-                self.assert_fails(cause, "halo", "jobs", *words, *store.flags)
+            for code, cause, *words in [
+                    (2, "bookings or notes", "skip", "mail", 1),
+                    (1, "event 2 is not waiting next", "skip", "mail", 2, "--stream=bookings"),
+                    (1, "no place in a stream", "skip", "sweeper", 1),
+                    (1, "no place in a stream", "reset", "expire", "--to=1h", "--yes"),
+                    (1, "has no job mial", "pause", "mial"),
+                    (2, "in the future", "reset", "mail", "--to=2999-01-01", "--yes")]:
+                self.assert_fails(cause, "halo", "jobs", *words, *store.flags, code=code)
             skip = ["jobs", "skip", "mail", "1", "--stream=bookings"]
             self.assertRegex(halo(store, *skip), f"^{MAIL} has skipped event 1 of bookings, .* a\n")
             self.assert_fails("is not waiting next", "halo", *skip, *store.flags)
@@ -162,10 +167,8 @@ class OperatorTest(OfficeCase):
             old = self.office(store, "release=1")
             if isinstance(store, Database):
                 new = self.office(store, "release=2")
-                listed = json.loads(halo(store, "releases", "-o", "json"))
-                self.assertEqual({(row["release"], int(row["process"].rpartition(":")[2]))
-                                  for row in listed["running"]},
-                                 {(1, old.process.pid), (2, new.process.pid)})
+                until(lambda: running(store) == {(1, str(old.process.pid)),
+                                                 (2, str(new.process.pid))}, "both are listed")
                 self.assert_fails("release 1 still runs", "halo", "releases", "retire", 2,
                                   *store.flags)
                 old.stop()
