@@ -18,7 +18,8 @@ class FiltersTest(OfficeCase):
         for store in self.empty_stores():
             self.filled(store).stop()
             streams = "--stream=bookings,notes,settings"
-            for words in [], ["--in-order", streams], ["--stream=bookings", "--from=2", "--to=1600"]:
+            part = ["--stream=bookings", "--from=2", "--to=1600"]
+            for words in [], ["--in-order", streams], part:
                 def plain(*more):
                     return [{**row, "checkpoint": 0} for row in cat(store, *words, *more)]
                 everything = plain()
@@ -46,9 +47,10 @@ class FiltersTest(OfficeCase):
     def test_they_follow(self):
         for number, store in enumerate(self.empty_stores()):
             office = self.filled(store)
-            reads = [self.follow(f"{number}{flag}", "cat", *store.flags, flag, "--follow", "--key=a",
-                                 "--since=1h")[1] for flag in ("--in-order", "--stream=bookings")]
-            for count, writes in (133, []), (134, ["book b b3 1100", "book a a4"]), (135, ["book a a5"]):
+            follow = ["cat", *store.flags, "--follow", "--key=a", "--since=1h"]
+            reads = [self.follow(f"{number}{flag}", *follow, flag)[1]
+                     for flag in ("--in-order", "--stream=bookings")]
+            for count, *writes in [[133], [134, "book b b3 1100", "book a a4"], [135, "book a a5"]]:
                 office.do(*writes)
                 for read in reads:
                     until(lambda: len(read()) == count, "it has the key's events")

@@ -75,7 +75,8 @@ class NewStreamsTest(OfficeCase):
         for number, store in enumerate(self.empty_stores()):
             first = self.office(store, "extra=tikets")
             first.do("note n1")
-            reads = [self.follow(f"{number}{len(words)}", "cat", *store.flags, "--follow", *words)[1]
+            follow = ["cat", *store.flags, "--follow"]
+            reads = [self.follow(f"{number}{len(words)}", *follow, *words)[1]
                      for words in ([], ["--in-order"])]
             until(lambda: all(read() for read in reads), "both have begun")
             first.stop()
@@ -121,4 +122,4 @@ class NewStreamsTest(OfficeCase):
         self.renamed(store, "tickets").do("extra t1")
         self.assertTrue(any("is now called tickets" in line for line in following.stderr))
         output("halo", *mirror, "--stream=tickets", "--once")
-        self.assertEqual(query(target, "select stream from halo_events.records").split(), ["tickets"])
+        self.assertEqual(query(target, "select stream from halo_events.records"), "tickets\n")

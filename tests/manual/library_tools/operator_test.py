@@ -10,8 +10,8 @@ from machine import until
 MAIL = "mail/bookings.notes"
 ALL = ["count/notes", "expire/by-expiry", MAIL, "sweeper"]
 CHANGES = [["jobs", "pause", "mail"], ["jobs", "resume", "mail"], ["jobs", "skip", "mail", "1"],
-           ["jobs", "reset", "mail", "--to=1h", "--yes"], ["indexes", "drop", "bookings", "by-seat"],
-           ["releases", "retire", "1"]]
+           ["jobs", "reset", "mail", "--to=1h", "--yes"],
+           ["indexes", "drop", "bookings", "by-seat"], ["releases", "retire", "1"]]
 LISTS = [["jobs"], ["indexes"], ["releases"]]
 
 
@@ -151,9 +151,9 @@ class OperatorTest(OfficeCase):
         for store in self.empty_stores():
             self.office(store, "unique").stop()
             self.assertRegex(halo(store, "indexes"), "bookings +by-seat +yes")
+            self.assert_fails("no unique index by-day", "halo", "indexes", "drop", "bookings",
+                              "by-day", *store.flags)
             office = self.office(store)
-            self.assert_fails("no unique index by-day" if isinstance(store, Database) else "stopped",
-                              "halo", "indexes", "drop", "bookings", "by-day", *store.flags)
             drop = ["indexes", "drop", "bookings", "by-seat"]
             office, said = self.at_rest(store, office, *drop)
             self.assertEqual(said, "dropped the unique index by-seat of bookings\n")
@@ -192,7 +192,8 @@ class OperatorTest(OfficeCase):
                 halo(store, *words)
             office.stop()
             before = store.contents()
-            self.assertEqual([name for name, job in jobs(store).items() if "leader" not in job], ALL)
+            idle = [name for name, job in jobs(store).items() if "leader" not in job]
+            self.assertEqual(idle, ALL)
             for words in LISTS:
                 halo(store, *words)
             self.assertEqual(store.contents(), before)
