@@ -7,6 +7,7 @@
 #include "engine/base/guard.h"
 #include "engine/store/fetch.h"
 #include "engine/store/jobs/job_pause.h"
+#include "engine/store/jobs/renaming.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/subscription.h"
 #include "engine/store/write.h"
@@ -150,7 +151,14 @@ absl::Status Store::RemoveJob(const std::string& name, std::vector<Stream> event
     core_->jobs().ForgetStarted(key);
     removals.push_back(CheckpointTable().Remove(key));
   }
-  const auto remove = [&](ViewReader& state) { return state.Decide([&] { return removals; }); };
+  const auto remove = [&](ViewReader& state) {
+    return state.Decide([&] {
+      // A former name would otherwise take over a place that is gone, and repeat all its work.
+      Changes changes = ForgetRenamingsTo(state, stored);
+      changes.insert(changes.end(), removals.begin(), removals.end());
+      return changes;
+    });
+  };
   RETURN_IF_ERROR(CommitWrite(*core_, remove, {}).status());
   return ShareJobStatus(core_->runtime().engine().key_value(), stored.lease, absl::OkStatus());
 }
