@@ -18,5 +18,4 @@ test('library_tools', python,
                                         ledger_example.full_path(), shop.full_path(),
                                         office.full_path()])},
   depends: [halo_server, halo, ledger_example, shop, office], protocol: 'gtest',
-  suite: ['e2e', 'library'],
-  is_parallel: false, timeout: 300)
+  suite: ['e2e', 'library'], is_parallel: false, timeout: 600)

@@ -142,6 +142,8 @@ constexpr std::pair<std::string_view, std::string_view> kUsesOfTheBareJournal[] 
     {"admin/loader.cc", "halo_journal"},
     {"admin/migrate.cc", ".halo_journal"},
     {"admin/migrate.cc", "halo_journal"},
+    {"admin/rename.cc", ".halo_journal"},
+    {"admin/rename.cc", "halo_journal j where j.stream_id = s.stream_id"},
     {"client/query_times.cc", "halo_journal"},
     {"client/query_times.h", "halo_journal"},
     {"journal/append_probe.cc", "into halo_journal select j.* from halo_journal j where false"},

@@ -20,7 +20,7 @@ namespace {
 
 constexpr Duration kRenamingPause = std::chrono::seconds(1);
 
-// The three take the schema and the stream's number.
+// The three take the schema and the stream's number. A row counts even if it may yet be lost.
 constexpr char kHasHadRowsSql[] =
     "select 1 from %1$s.halo_streams s where s.stream_id = %2$d and (s.floor > 0"
     " or exists (select from %1$s.halo_journal j where j.stream_id = s.stream_id))";

@@ -27,8 +27,8 @@ const Statement& kLockBeatSql = *new Statement{
     "", "select 1 from halo_beats where at = $1::timestamptz and replica = $2::text for update"};
 
 // It has one row even if there is no lease.
-const Statement& kReadLeasesSql = *new Statement{"", R"sql(select clock_timestamp(), l.name, l.holder,
-  l.expires_at from (select) one left join halo_leases l on true)sql"};
+const Statement& kReadLeasesSql = *new Statement{"", R"sql(select clock_timestamp(),
+  l.name, l.holder, l.expires_at from (select) one left join halo_leases l on true)sql"};
 
 }  // namespace
 

@@ -25,7 +25,11 @@ class PostgresPresence final : public Presence {
   // All must outlive it.
   PostgresPresence(const Catalogue& catalogue, const Statements& statements, Pool& pool,
                    Lives& lives, Guesser& guesser)
-      : catalogue_(catalogue), statements_(statements), pool_(pool), lives_(lives), guesser_(guesser) {}
+      : catalogue_(catalogue),
+        statements_(statements),
+        pool_(pool),
+        lives_(lives),
+        guesser_(guesser) {}
 
   absl::StatusOr<Life> NoteLife(Deadline deadline) override;
   absl::StatusOr<Pulse> Beat(const Replica& self, Deadline deadline) override;

@@ -217,7 +217,8 @@ class OperatorTest(OfficeCase):
         self.assertFalse(directory.path.exists())
         self.assertEqual(database.contents(), empty)
         output("halo-server", "migrate", "--new-store", *database.flags)
+        database.sql("insert into halo_streams (stream_id, name) values (3, 'resources')")
         before = database.contents()
         for words in CHANGES + LISTS:
-            self.assert_fails("halo-server", "halo", *words, *database.flags)
+            self.assert_fails("belongs to halo-server", "halo", *words, *database.flags)
         self.assertEqual(database.contents(), before)
