@@ -43,6 +43,8 @@ shop_test = executable('shop_test', files('../../engine/examples/orders/shop_tes
   dependencies: [engine_support_dep, flatbuffers_dep, store_dep, third_party_dep])
 test('shop', shop_test, protocol: 'gtest', suite: ['e2e', 'library'])
 
+subdir('deployment')
+
 # A library that was built with a sanitizer does not link with the documented command.
 if get_option('b_sanitize') != 'none'
   subdir_done()
