@@ -43,6 +43,8 @@ class DeploymentTest(unittest.TestCase):
         self.bound = []
         # How many events were sent when the outbox had nothing left to do, for each such moment.
         self.settled = []
+        # How many events of `orders` a process had folded when it stopped, by place and release.
+        self.folded = {}
 
     def test_a_release_rolls_in_and_back_and_in_again_and_retires_the_old_one(self):
         try:
@@ -93,7 +95,7 @@ class DeploymentTest(unittest.TestCase):
             self.end_binding(after=0)
             # A bad release may well crash, and then it cannot say that it has gone.
             last.crash()
-            last.start(1)
+            self.start(last, 1)
             # This has a minute, as each wait has.
             self.await_answers(self.shops, ALL_WORKS)
         self.settle()
@@ -142,8 +144,16 @@ class DeploymentTest(unittest.TestCase):
         print({stream: len(records) for stream, records in journal.items()})
 
     def replace(self, shop, release, **env):
+        self.folded[shop, shop.release] = len(self.site.journal("orders"))
+        shop.get("/sales")  # A read makes it catch up.
         shop.stop()
+        self.start(shop, release, **env)
+
+    def start(self, shop, release, **env):
+        """A release that comes back finds its files, and replays only the newer events."""
         shop.start(release, **env)
+        newer = len(self.site.journal("orders")) - self.folded.get((shop, release), 0)
+        self.assertLessEqual(shop.replayed(), newer, shop.log.name)
 
     def wait_until(self, condition, what):
         def holds():

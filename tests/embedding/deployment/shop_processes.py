@@ -150,3 +150,7 @@ class Shop:
     def metric(self, name: str) -> float | None:
         found = re.search(rf"^{re.escape(name)} (.+)", self.call("GET", "/metrics")[1], re.M)
         return float(found[1]) if found else None
+
+    def replayed(self) -> int:
+        """How many events of orders its start has replayed."""
+        return int(re.findall(r"replayed (\d+) events of orders", self.log.read_text())[0])
