@@ -35,14 +35,22 @@ std::array<Subject, 2> GroupAndUserOf(const Subject& member) {
 }  // namespace
 
 struct Checker::Loss {
-  bool HidesGenerationOf(const Fact& cluster) const {
-    const Fact& lost = seen.Of(cluster.subject);
+  // Returns the generation of a cluster that the replica had, or had on its list, and that is gone.
+  const Fact* FindHiddenGenerationOf(const Fact& cluster) const {
+    const std::string& id = cluster.subject.second;
+    const Fact& listed = ListingOf(now, schemas::kResourcesStream, id);
     if (cluster.subject.first != Kind::kCluster || cluster.state != State::kLive ||
-        lost.state != State::kLive || lost.number <= cluster.number || lost.mark == cluster.mark) {
-      return false;
+        listed.state == State::kRemoved) {
+      return nullptr;
     }
-    const Fact& listed = ListingOf(now, schemas::kResourcesStream, cluster.subject.second);
-    return listed.state != State::kRemoved && listed.number < lost.number;
+    for (const Fact* lost :
+         {&seen.Of(cluster.subject), &ListingOf(seen, schemas::kResourcesStream, id)}) {
+      if (lost->state == State::kLive && lost->mark != cluster.mark &&
+          lost->number > std::max(cluster.number, listed.number)) {
+        return lost;
+      }
+    }
+    return nullptr;
   }
 
   const Node& node;  // The replica serves it now.
@@ -341,9 +349,10 @@ void Checker::CheckStep(const std::string& replica, const Node& seen, const Node
       story_->Fail("a lost departure has left a device: " + Describe(*fact));
     }
     // It is a stated limit that a lost removal has no generation.
-    if (loss.HidesGenerationOf(*fact) &&
+    const Fact* hidden = loss.FindHiddenGenerationOf(*fact);
+    if (hidden != nullptr &&
         std::ranges::count(Decisions(fact->subject), State::kRemoved, &Fact::state) == 0) {
-      story_->Fail("a lost generation is not listed: " + Describe(loss.seen.Of(fact->subject)));
+      story_->Fail("a lost generation is not listed: " + Describe(*hidden));
     }
   }
   if (now.TailOf(schemas::kKillSwitchStream).position <

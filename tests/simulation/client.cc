@@ -91,6 +91,8 @@ bool Client::Request(const std::string& word, Replica& replica) {
     AddUser(replica);
   } else if (word == "cluster") {
     WriteCluster(Pick(Kind::kCluster), replica);
+  } else if (const Fact* cluster = word == "delete-cluster" ? Pick(Kind::kCluster) : nullptr) {
+    Send(replica, "DELETE", kClusters + cluster->subject.second);
   } else if (word == "freeze") {
     ChangeFreeze(replica);
   } else if (word == "enroll" && user != nullptr) {

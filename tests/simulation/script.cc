@@ -72,6 +72,8 @@ void World::RunScript(const std::string& script) {
 bool World::PlayEvent(const std::string& word) {
   if (word == "ahead") {
     clock_.error = std::chrono::days(730);
+  } else if (word == "behind") {
+    clock_.error = -std::chrono::hours(1);
   } else if (word == "month") {
     SetClocksRight();
     SuspendFor(std::chrono::days(31));

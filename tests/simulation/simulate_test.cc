@@ -126,6 +126,12 @@ TEST(ScriptedDisasterTest, KeepsAVolumeWhoseListedCreationMeetsTheRequestThatItU
                "week week kept"});
 }
 
+TEST(ScriptedDisasterTest, KeepsAVolumeWhoseListedUndoLooksOlderThanItsRequest) {
+  const std::string rest = " cancel restore-1 restore-2 apply dismiss month week week kept";
+  ExpectClean({"--script", "user backup volume delete backup behind" + rest});
+  ExpectClean({"--script", "user backup volume ahead delete backup month" + rest});
+}
+
 TEST(ScriptedDisasterTest, KeepsADeletionThatWasRequestedAfterAListedCreation) {
   ExpectClean({"--script",
                "user backup volume only-a delete backup only-b restore-1 restore-2 apply dismiss "
@@ -225,6 +231,16 @@ TEST(ScriptedDisasterTest, RepeatsARevocationBelowTheFloor) {
 TEST(ScriptedDisasterTest, ListsTheHigherGenerationWhateverTheClocksSay) {
   ExpectClean(
       {"--script", "cluster backup ahead cluster month restore-1 backup cluster restore-2"});
+}
+
+TEST(ScriptedDisasterTest, KeepsAListedGenerationIfABackupListsALowerOne) {
+  ExpectClean({"--script", "cluster backup cluster restore-1 backup cluster restore-1 restore-2"});
+}
+
+TEST(ScriptedDisasterTest, KeepsAListedGenerationIfAnOlderBackupLosesALowerOneToo) {
+  ExpectClean({"--script", "cluster backup cluster backup cluster restore-2 restore-1"});
+  ExpectClean({"--script", "user backup cluster backup cluster restore-2 restore-1 apply cluster"});
+  ExpectClean({"--script", "cluster backup cluster backup delete-cluster restore-2 restore-1"});
 }
 
 TEST(ScriptedDisasterTest, WaitsForTheOldPrimaryThatReturnsDuringARecovery) {

@@ -120,9 +120,7 @@ void Volumes::TakeRecovery(const engine::Record& row) {
     const engine::Payload lost = projections::LostWrite::From(*listed).payload;
     const auto found = cancelled_before_->find(lost.view());
     for (auto& [id, volume] : all_) {
-      // It is a stated limit that a wrong clock can make a request look later than its undo.
-      const bool looks_later = volume.request > std::max(listed->at(), WallTime().micros);
-      volume.is_cancellation_listed |= !looks_later && found != cancelled_before_->end() &&
+      volume.is_cancellation_listed |= found != cancelled_before_->end() &&
                                        found->second.contains(volume.request) &&
                                        schemas::Text(listed->target()).ends_with("/" + volume.name);
     }

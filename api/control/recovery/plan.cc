@@ -217,7 +217,7 @@ class WriteFinder {
   // The list of an earlier loss was lost too.
   void ExamineKept(const schemas::LostWrite& listed, const std::string&, const KeyDifference& d) {
     LostWrite write = LostWrite::From(listed);
-    if (d.now || IsObsolete(d, write) || IsInDirectory(write, *comparison_.now)) {
+    if (IsObsolete(d, write) || IsInDirectory(write, *comparison_.now)) {
       return;
     }
     // The store may have had the device, revoked it and removed it.
@@ -236,7 +236,7 @@ class WriteFinder {
         found_.try_emplace(restore->id, *restore);
       }
     }
-    found_.try_emplace(write.id, write);
+    KeepHigherGeneration(write, found_.try_emplace(write.id, write).first->second);
   }
 
   void Examine(const schemas::Kill& kill, const std::string& key, const KeyDifference& d) {

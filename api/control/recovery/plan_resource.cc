@@ -173,12 +173,13 @@ std::optional<projections::LostWrite> FindRestoreInListedWrite(const StreamDiffe
       (kept != nullptr && DeletedAt(*kept) == DeletedAt(*now))) {
     return std::nullopt;
   }
-  // A restore was listed after each request that both histories have. Otherwise the clocks decide.
+  // A restore was listed after each request that both histories have. Another write can have undone
+  // any request up to the end of its history. That time, unlike the write's own, never falls.
   const bool is_later =
       listed.action == "resource.restore"
           ? kept != nullptr &&
                 !FindDeletionSinceFork(resources, difference, is_after_fork).is_requested
-          : now->deletion() == nullptr && DeletedAt(*now) <= listed.at.micros;
+          : now->deletion() == nullptr && DeletedAt(*now) <= listed.lost_at.micros;
   if (!is_later) {
     return std::nullopt;
   }
@@ -187,6 +188,29 @@ std::optional<projections::LostWrite> FindRestoreInListedWrite(const StreamDiffe
                                            found->first + projections::kLostRestoreSuffix);
   listed.at.micros = std::max(listed.at.micros, DeletedAt(*now));
   return listed;
+}
+
+std::optional<std::int64_t> LostGenerationOf(const projections::LostWrite& write) {
+  const auto* record = schemas::DecodeAs<schemas::Resource>(write.payload).value_or(nullptr);
+  if (record == nullptr || LostDeletionOf(write) == LostDeletion::kRemoved) {
+    return std::nullopt;
+  }
+  return record->generation();
+}
+
+void KeepHigherGeneration(projections::LostWrite listed, projections::LostWrite& found) {
+  const std::optional<std::int64_t> generation = LostGenerationOf(found);
+  // The newer restore has the time of the request that the store has now.
+  if (!generation || LostGenerationOf(listed) <= generation || found.action == "resource.restore") {
+    return;
+  }
+  // If the store lacks the resource, the list must offer to create it.
+  if (found.action == "resource.create" && listed.action == "resource.patch") {
+    listed.action = found.action;
+  }
+  if (found.action != "resource.create" || listed.action == found.action) {
+    found = std::move(listed);
+  }
 }
 
 }  // namespace api::recovery

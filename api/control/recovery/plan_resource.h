@@ -33,4 +33,11 @@ std::optional<projections::LostWrite> FindRestoreInListedWrite(const StreamDiffe
                                                                projections::LostWrite listed,
                                                                const RowPredicate& is_after_fork);
 
+// Returns nothing for a write of something else, and for a removal, which has no record of its own.
+std::optional<std::int64_t> LostGenerationOf(const projections::LostWrite& write);
+
+// The list has one state of a resource. If a kept state has `listed` on its own list, and has also
+// lost `found` for the same key, this leaves the higher generation in `found`.
+void KeepHigherGeneration(projections::LostWrite listed, projections::LostWrite& found);
+
 }  // namespace api::recovery

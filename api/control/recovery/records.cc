@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/common/quoting.h"
+#include "api/control/recovery/plan_resource.h"
 #include "api/control/recovery/redo.h"
 #include "engine/backend/stream_name.h"
 #include "engine/base/guard.h"
@@ -91,16 +92,12 @@ void WidenLoss(const Comparison& comparison, Loss& loss) {
   }
 }
 
-// The list has one write for each key. A removal has no generation of its own.
+// The list has one write for each key.
 bool Supersedes(const LostWrite& write, const LostWrite& listed) {
-  const auto ours = schemas::DecodeAs<schemas::Resource>(write.payload);
-  const auto theirs = schemas::DecodeAs<schemas::Resource>(listed.payload);
-  const bool by_generation = ours.ok() && theirs.ok() &&
-                             LostDeletionOf(write) != LostDeletion::kRemoved &&
-                             LostDeletionOf(listed) != LostDeletion::kRemoved &&
-                             (*ours)->generation() != (*theirs)->generation();
-  return GUARD_AGAINST("recovery.higher-generation", by_generation)
-             ? (*ours)->generation() > (*theirs)->generation()
+  const std::optional<std::int64_t> ours = LostGenerationOf(write);
+  const std::optional<std::int64_t> theirs = LostGenerationOf(listed);
+  return GUARD_AGAINST("recovery.higher-generation", ours && theirs && ours != theirs)
+             ? ours > theirs
              : listed.lost_at <= write.lost_at;
 }
 
