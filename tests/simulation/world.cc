@@ -99,6 +99,9 @@ void World::AwaitDeletions() {
       story_->Fail("a deletion still waits, although all faults have ended");
     }
     if (delays > 0) {
+      // It is a stated limit that no process vouches within a second of the store's first write.
+      // Such a hold can begin after all replicas have served.
+      ConfirmIfHeld();
       SuspendFor(std::chrono::ceil<std::chrono::days>(kVolumeKinds.front().delay));
     }
     client_->ApplyAll(AnyReplica());
