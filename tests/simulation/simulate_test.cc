@@ -130,6 +130,7 @@ TEST(ScriptedDisasterTest, KeepsAVolumeWhoseListedUndoLooksOlderThanItsRequest) 
   const std::string rest = " cancel restore-1 restore-2 apply dismiss month week week kept";
   ExpectClean({"--script", "user backup volume delete backup behind" + rest});
   ExpectClean({"--script", "user backup volume ahead delete backup month" + rest});
+  ExpectClean({"--script", "volume delete backup cancel ahead delete backup month" + rest});
 }
 
 TEST(ScriptedDisasterTest, KeepsADeletionThatWasRequestedAfterAListedCreation) {

@@ -173,14 +173,12 @@ std::optional<projections::LostWrite> FindRestoreInListedWrite(const StreamDiffe
       (kept != nullptr && DeletedAt(*kept) == DeletedAt(*now))) {
     return std::nullopt;
   }
-  // A restore was listed after each request that both histories have. Another write can have undone
-  // any request up to the end of its history. That time, unlike the write's own, never falls.
-  const bool is_later =
-      listed.action == "resource.restore"
-          ? kept != nullptr &&
-                !FindDeletionSinceFork(resources, difference, is_after_fork).is_requested
-          : now->deletion() == nullptr && DeletedAt(*now) <= listed.lost_at.micros;
-  if (!is_later) {
+  // The write's history can have undone any request up to its end. That time, unlike the write's
+  // own, never falls. A restore was also listed after each request that both histories have.
+  const bool may_be_undone = now->deletion() == nullptr && DeletedAt(*now) <= listed.lost_at.micros;
+  const bool is_undone = listed.action == "resource.restore" && kept != nullptr &&
+                         !FindDeletionSinceFork(resources, difference, is_after_fork).is_requested;
+  if (!may_be_undone && !is_undone) {
     return std::nullopt;
   }
   listed.action = "resource.restore";
