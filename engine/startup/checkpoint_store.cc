@@ -34,6 +34,10 @@ std::string FaultsKey(CheckpointFault kind) {
                                               : "halo/checkpoint/1/wrong";
 }
 
+std::string VerifiedPartKey(StreamId stream) {
+  return absl::StrFormat("halo/checkpoint/1/%d/verified", Raw(stream));
+}
+
 absl::Status DamagedRowError(const std::string& key) {
   return absl::DataLossError("the key-value row " + key + " is damaged or missing");
 }
@@ -214,6 +218,23 @@ absl::Status CheckpointStore::WriteFaults(CheckpointFault kind,
   std::vector<std::uint64_t> numbers(streams.size());
   std::ranges::transform(streams, numbers.begin(), [](StreamId stream) { return Raw(stream); });
   return WriteNumbers(FaultsKey(kind), numbers, kFaultLifetime);
+}
+
+absl::StatusOr<std::optional<VerifiedPart>> CheckpointStore::ReadVerifiedPart(
+    StreamId stream) const {
+  const absl::StatusOr<std::vector<std::uint64_t>> numbers = ReadNumbers(VerifiedPartKey(stream));
+  RETURN_IF_ERROR(absl::IsDataLoss(numbers.status()) ? absl::OkStatus() : numbers.status());
+  if (!numbers.ok() || numbers->size() != 3) {
+    return std::nullopt;
+  }
+  return VerifiedPart{{stream, Position{(*numbers)[0]}, Digest{(*numbers)[1]}},
+                      {static_cast<std::int64_t>((*numbers)[2])}};
+}
+
+absl::Status CheckpointStore::WriteVerifiedPart(const VerifiedPart& part) const {
+  const std::uint64_t numbers[] = {Raw(part.cursor.position), Raw(part.cursor.digest),
+                                   static_cast<std::uint64_t>(part.expiry.micros)};
+  return WriteNumbers(VerifiedPartKey(part.cursor.stream), numbers, kFaultLifetime);
 }
 
 std::vector<StreamCheckpoint> LoadCheckpoints(const CheckpointStore& store,

@@ -19,6 +19,13 @@ struct CheckpointHead {
 };
 using CheckpointIndex = std::map<StreamId, CheckpointHead>;
 
+// A reading of a stream from its start has verified the rows up to `cursor`. The next one is due at
+// `expiry`, by the writer's own clock.
+struct VerifiedPart {
+  StreamCursor cursor;
+  Timestamp expiry;
+};
+
 // A state from a checkpoint is right in spite of a damaged row that it has skipped.
 enum class CheckpointFault { kDamagedRow, kWrongCheckpoint };
 
@@ -45,6 +52,10 @@ class CheckpointStore {
   // Each kind of fault has a list of streams, which expires a day after it was written.
   absl::StatusOr<std::set<StreamId>> ReadFaults(CheckpointFault kind) const;
   absl::Status WriteFaults(CheckpointFault kind, const std::set<StreamId>& streams) const;
+
+  // The first returns nothing if the stream has no such row, or a damaged one.
+  absl::StatusOr<std::optional<VerifiedPart>> ReadVerifiedPart(StreamId stream) const;
+  absl::Status WriteVerifiedPart(const VerifiedPart& part) const;
 
  private:
   absl::StatusOr<std::vector<std::uint64_t>> ReadNumbers(const std::string& key) const;

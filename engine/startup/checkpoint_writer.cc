@@ -4,6 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/backend/reader.h"
 #include "engine/backend/row_damage.h"
 #include "engine/backend/stream_name.h"
 #include "engine/base/guard.h"
@@ -19,6 +20,8 @@ constexpr Duration kShortVerifyInterval = std::chrono::minutes(10);
 constexpr Duration kRetryAfterDamage = std::chrono::minutes(10);
 constexpr std::uint64_t kLiveRowsPerNewRow = 10;
 constexpr std::uint64_t kRunsPerReadBack = 12;
+// By default, a pass saves its progress after 100,000 rows.
+constexpr std::uint64_t kLeastRowsPerSave = 100;
 
 }  // namespace
 
@@ -28,6 +31,7 @@ CheckpointWriter::CheckpointWriter(Journal& journal, KeyValue& rows, std::vector
       store_(rows),
       streams_(std::move(streams)),
       least_rows_(std::max<std::uint64_t>(least_rows, 1)),
+      rows_per_save_(least_rows_ * kLeastRowsPerSave),
       pause_(std::move(pause)) {}
 
 // Starts use no checkpoint while a list of faults is damaged, so such a list is emptied.
@@ -96,7 +100,12 @@ absl::Status CheckpointWriter::RunStream(const StreamTail& tail, Pass& pass) {
              absl::IsDataLoss(store_.Read(tail.stream, stored->second).status())) {
     pass.usable = {};
   }
-  RETURN_IF_ERROR(ReadTo(tail.position, pass.rows));
+  if (gets_checkpoints) {
+    RETURN_IF_ERROR(ReadTo(tail.position, pass.rows));
+  } else {
+    RETURN_IF_ERROR(Resume(tail, pass));
+    RETURN_IF_ERROR(ReadAndSaveProgress(tail.position, pass));
+  }
   if (auto& damaged = faults_[CheckpointFault::kDamagedRow]; damaged.erase(tail.stream) > 0) {
     RETURN_IF_ERROR(store_.WriteFaults(CheckpointFault::kDamagedRow, damaged));
     Log(Severity::kInfo, "the stream verifies again",
@@ -106,6 +115,35 @@ absl::Status CheckpointWriter::RunStream(const StreamTail& tail, Pass& pass) {
   const std::uint64_t due = std::max(least_rows_, base.rows / kLiveRowsPerNewRow);
   const bool is_due = gets_checkpoints && Raw(tail.position) >= Raw(base.position) + due;
   return is_due ? Write(tail, pass) : absl::OkStatus();
+}
+
+// Otherwise each deployment would begin the verification of a long stream again.
+absl::Status CheckpointWriter::Resume(const StreamTail& tail, Pass& pass) {
+  if (pass.rows.cursor().position != Position::kBeforeFirst ||
+      Raw(tail.position) < rows_per_save_ ||
+      faults_[CheckpointFault::kDamagedRow].contains(tail.stream)) {
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(const std::optional<VerifiedPart> part, store_.ReadVerifiedPart(tail.stream));
+  const Timestamp now = SystemClock().Now();
+  if (part && now < part->expiry && part->expiry <= now + kVerifyInterval &&
+      HasCursor(journal_, part->cursor, Deadline::After(std::chrono::seconds(5))).value_or(false)) {
+    const std::chrono::microseconds left(part->expiry.micros - now.micros);
+    pass = {.rows = LiveRows(part->cursor),
+            .expiry = Deadline::After(left),
+            .saved = part->cursor.position};
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckpointWriter::ReadAndSaveProgress(Position end, Pass& pass) {
+  while (Raw(pass.saved) + rows_per_save_ <= Raw(end)) {
+    RETURN_IF_ERROR(ReadTo(Position{Raw(pass.saved) + rows_per_save_}, pass.rows));
+    RETURN_IF_ERROR(store_.WriteVerifiedPart(
+        {pass.rows.cursor(), SystemClock().Now() + pass.expiry.Remaining()}));
+    pass.saved = pass.rows.cursor().position;
+  }
+  return ReadTo(end, pass.rows);
 }
 
 // A checkpoint that starts refuse by themselves is no fault. It is only replaced.

@@ -1,8 +1,9 @@
 // CheckpointWriter verifies the rows of every stream and the stored checkpoints, and writes new
 // checkpoints.
 //
-// Each writer reads a stream from its start, so no checkpoint rests on an earlier one. The lease
-// only spares work: checksums reject what two writers have mixed.
+// Each writer reads a stream from its start, so no checkpoint rests on an earlier one. Only a long
+// stream without checkpoints goes on where the last writer has stopped that day. The lease only
+// spares work: checksums reject what two writers have mixed.
 
 #pragma once
 
@@ -35,10 +36,13 @@ class CheckpointWriter {
     std::optional<CheckpointHead> written = {};  // It may not have reached the index.
     Floor usable = {};                           // The floor of `checked`, if starts can use it.
     bool has_damage = false;
+    Position saved = Position::kBeforeFirst;  // The store knows that it has come so far.
   };
 
   bool GetsCheckpoints(StreamId stream) const;
   Pass NewPass(StreamId stream, Duration lifetime) const;
+  absl::Status Resume(const StreamTail& tail, Pass& pass);
+  absl::Status ReadAndSaveProgress(Position end, Pass& pass);
   absl::Status RunStream(const StreamTail& tail, Pass& pass);
   absl::Status Verify(const StreamTail& tail, const CheckpointHead& head, Pass& pass);
   absl::Status Write(const StreamTail& tail, Pass& pass);
@@ -50,6 +54,7 @@ class CheckpointWriter {
   const CheckpointStore store_;
   const std::vector<StreamId> streams_;
   const std::uint64_t least_rows_;
+  const std::uint64_t rows_per_save_;
   const Pause pause_;
   std::uint64_t runs_ = 0;
   CheckpointIndex index_;

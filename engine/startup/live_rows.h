@@ -15,6 +15,8 @@ class LiveRows {
   // Without `keeps_keys` it only checks the rows, which works for any stream and takes no memory.
   explicit LiveRows(StreamId stream, bool keeps_keys = true)
       : cursor_{stream}, keeps_keys_(keeps_keys) {}
+  // It only checks the rows after the cursor.
+  explicit LiveRows(const StreamCursor& after) : cursor_(after), keeps_keys_(false) {}
 
   // Reads one page, which ends at `until` at the latest. The first call instead reads all that
   // compaction has left below the floor. Blocks. REQUIRES: until > cursor().position.

@@ -206,6 +206,28 @@ TEST_F(StreamCheckpointTest, WriterReportsDamageInAStreamWithoutACheckpoint) {
   EXPECT_TRUE(store.ReadIndex()->empty());
 }
 
+TEST_F(StreamCheckpointTest, TheNextWriterGoesOnInALongStreamUntilTheNextReadingIsDue) {
+  Put(std::string(250, 'a'));
+  const auto finds_damage = [this](std::uint64_t position) {
+    DamageRow(position);
+    EXPECT_OK(CheckpointWriter(journal, kv, {}, 1, [](Duration) { return true; }).Run());
+    return HasFault();
+  };
+  ASSERT_FALSE(finds_damage(0));
+  EXPECT_FALSE(finds_damage(200));
+  const VerifiedPart saved = store.ReadVerifiedPart(kThings).value().value_or(VerifiedPart());
+  EXPECT_TRUE(finds_damage(201));
+  EXPECT_TRUE(finds_damage(200)) << "a stream with a fault is read from its start";
+
+  const StreamCursor of_other_history = {kThings, saved.cursor.position, Digest{1}};
+  for (const VerifiedPart& unfit : {VerifiedPart{saved.cursor, SystemClock().Now()},
+                                    VerifiedPart{of_other_history, saved.expiry}}) {
+    ASSERT_FALSE(finds_damage(0));
+    ASSERT_OK(store.WriteVerifiedPart(unfit));
+    EXPECT_TRUE(finds_damage(150));
+  }
+}
+
 TEST_F(StreamCheckpointTest, AReplicaVerifiesAStoreWhoseStreamsAreAllShort) {
   const auto replica = StartReplica(1000);
   ASSERT_OK(store.WriteIndex({}));
