@@ -87,6 +87,7 @@ absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& o
   OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
   const Catalogue catalogue = CatalogueWithOwnLogs(declared);
   ASSIGN_OR_RETURN(const std::shared_ptr<Engine> engine, open(catalogue));
+  RETURN_IF_ERROR(CheckMayStart(options.release, engine->journal()));
   // A tool has no number, but can make the same decisions as the program.
   if (HasReleaseStream(engine->journal().catalogue()) && !HasReleaseStream(catalogue)) {
     streams.push_back(ReleaseTable());

@@ -153,8 +153,7 @@ absl::StatusOr<ReleaseReport> ListReleases(Engine& engine) {
   if (!peers) {
     return absl::UnavailableError("the heartbeats that were read are outdated already");
   }
-  return ReleaseReport{row.oldest, row.candidate, row.newest, row.since,
-                       peers->RunningSince(peers->now())};
+  return ReleaseReport{row, peers->RunningSince(peers->now())};
 }
 
 absl::StatusOr<OperatorStore> OperatorStore::Open(std::shared_ptr<Engine> engine) {

@@ -43,6 +43,11 @@ struct RecordedIndex {
   bool is_in_force = false;
 };
 
+struct ReleaseReport {
+  Releases row;
+  std::vector<RunningProcess> running;
+};
+
 // These write nothing, and work on an engine that only reads.
 //
 // Returns the jobs that have ever had a leader, a checkpoint or a pause, sorted by lease. It leaves

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "engine/backend/reader.h"
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/store/fetch.h"
@@ -87,17 +88,40 @@ absl::Status CheckNoneOlderRuns(StoreCore& core, std::uint32_t release, const Re
                       older->host));
 }
 
+std::string WhyRetired(std::uint32_t release, std::uint32_t oldest) {
+  return absl::StrFormat(
+      "release %d has been retired, and the store may have records that it does not understand; "
+      "run release %d or a newer one",
+      release, oldest);
+}
+
 }  // namespace
 
 absl::Status CheckNotRetired(std::uint32_t release, const View& view) {
   const std::uint32_t oldest = release == 0 ? 0 : ReleasesIn(view).oldest;
-  if (GUARD("releases.retired-stops", release >= oldest)) {
+  return GUARD("releases.retired-stops", release >= oldest)
+             ? absl::OkStatus()
+             : absl::UnavailableError(WhyRetired(release, oldest));
+}
+
+absl::Status CheckMayStart(std::uint32_t release, Journal& journal) {
+  if (release == 0) {
     return absl::OkStatus();
   }
-  return absl::UnavailableError(absl::StrFormat(
-      "release %d has been retired, and the store may have records that it does not understand; "
-      "run release %d or a newer one",
-      release, oldest));
+  const auto read_row = [&]() -> absl::StatusOr<Releases> {
+    const Deadline deadline = Deadline::After(kReleasesTimeout);
+    ASSIGN_OR_RETURN(const std::vector<StreamTail> tails, journal.Tails(deadline));
+    const auto tail = std::ranges::find(tails, kReleaseStream, &StreamTail::stream);
+    if (tail == tails.end() || tail->position == Position::kBeforeFirst) {
+      return Releases();
+    }
+    ASSIGN_OR_RETURN(const Record row,
+                     ReadRowAt(journal, kReleaseStream, tail->position, deadline));
+    return ParseReleases(row.payload.view());
+  };
+  const std::uint32_t oldest = read_row().value_or(Releases()).oldest;
+  return release >= oldest ? absl::OkStatus()
+                           : absl::FailedPreconditionError(WhyRetired(release, oldest));
 }
 
 absl::Status ReleaseKeeper::Join(Timestamp imported_at) {
@@ -182,15 +206,6 @@ absl::Status ReleaseKeeper::KeepBarrier() {
     raised_in_ = history;
   }
   return absl::OkStatus();
-}
-
-absl::StatusOr<ReleaseReport> ReportReleases(StoreCore& core) {
-  ASSIGN_OR_RETURN(const Fetched latest,
-                   FetchAndWait(core, {core.runtime().main(), core.NewDeadline()}));
-  ASSIGN_OR_RETURN(const Peers peers, ListenToPeers(core, [](const Peers&) { return true; }));
-  const Releases row = ReleasesIn(*latest.view);
-  return ReleaseReport{row.oldest, row.candidate, row.newest, row.since,
-                       peers.RunningSince(peers.now())};
 }
 
 absl::StatusOr<std::uint32_t> RetireReleasesBefore(StoreCore& core, std::uint32_t release) {

@@ -13,6 +13,9 @@ class StoreCore;
 
 // Fails with kUnavailable if the view's row has retired that release. Never blocks.
 absl::Status CheckNotRetired(std::uint32_t release, const View& view);
+// Open asks this first, so that a retired release does not replay for an hour before it fails.
+// Blocks. Fails with kFailedPrecondition, and leaves all other faults to the replay.
+absl::Status CheckMayStart(std::uint32_t release, Journal& journal);
 
 // Thread-safe. Its calls block, and fail as a write does.
 class ReleaseKeeper {
@@ -36,16 +39,6 @@ class ReleaseKeeper {
   std::atomic<std::uint64_t> reset_in_ = 0;
   std::atomic<std::uint64_t> raised_in_ = UINT64_MAX;
 };
-
-struct ReleaseReport {
-  std::uint32_t oldest = 0;
-  std::uint32_t candidate = 0;  // It equals `oldest` while there is none.
-  std::uint32_t newest = 0;
-  Timestamp since = {};
-  std::vector<RunningProcess> running = {};
-};
-// Blocks, and fails as a read does.
-absl::StatusOr<ReleaseReport> ReportReleases(StoreCore& core);
 
 // Makes `release` the oldest one, unless that is newer already, and returns the oldest one before.
 // Fails with kFailedPrecondition while an older process runs, and unless that release or a newer

@@ -12,6 +12,8 @@ std::string TextOfReleases(const Releases& releases) {
                          FormatTimestamp(releases.since), releases.newest);
 }
 
+}  // namespace
+
 absl::StatusOr<Releases> ParseReleases(std::string_view text) {
   Releases releases;
   std::string time;
@@ -24,8 +26,6 @@ absl::StatusOr<Releases> ParseReleases(std::string_view text) {
   releases.since = *since;
   return releases;
 }
-
-}  // namespace
 
 // It is never destroyed, because a store in a static variable uses it until it is.
 const StateTable<Releases>& ReleaseTable() {

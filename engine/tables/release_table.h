@@ -25,6 +25,8 @@ struct Releases {
 
 // The payload has the members in their order, with blanks between them, and the time in RFC 3339.
 const StateTable<Releases>& ReleaseTable();
+// Fails with kDataLoss.
+absl::StatusOr<Releases> ParseReleases(std::string_view text);
 Change ChangeOfReleases(const Releases& releases);
 
 }  // namespace engine::inline libhalo

@@ -42,11 +42,11 @@ void PrintReleases(const JsonValue& result, std::ostream& out) {
 absl::Status ReleasesList(const ReleaseFlags& flags, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(const auto store, OpenProgramStore(flags.store));
   ASSIGN_OR_RETURN(const engine::ReleaseReport report, engine::ListReleases(*store));
-  JsonObject result{{"oldest", JsonOfRelease(report.oldest)},
-                    {"newest", JsonOfRelease(report.newest)}};
-  if (report.candidate > report.oldest) {
-    result["candidate"] = report.candidate;
-    result["since"] = engine::FormatTimestamp(report.since);
+  JsonObject result{{"oldest", JsonOfRelease(report.row.oldest)},
+                    {"newest", JsonOfRelease(report.row.newest)}};
+  if (report.row.candidate > report.row.oldest) {
+    result["candidate"] = report.row.candidate;
+    result["since"] = engine::FormatTimestamp(report.row.since);
   }
   if (flags.store.data_dir.empty()) {
     JsonArray running;

@@ -283,7 +283,7 @@ void LeasedJob::Report(const Term& term, const absl::Status& status) {
     const MutexLock lock(mutex_);
     if (std::exchange(status_, status) != status && !status.ok() && status != StoppedError()) {
       Log(Severity::kWarning, "a job has failed and will be tried again",
-          {{"lease", name}, {"why", status.ToString()}});
+          {{"lease", name}, {"why", absl::Status(status.code(), status.message()).ToString()}});
     }
   }
   Share(term, status);

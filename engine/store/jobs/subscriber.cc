@@ -9,6 +9,7 @@
 #include "engine/store/jobs/retried_work.h"
 #include "engine/store/jobs/unhandled_events.h"
 #include "engine/store/write.h"
+#include "engine/tables/unique_indexes.h"
 #include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
@@ -233,7 +234,9 @@ class Subscriber final : public RetriedWork {
       absl::Status status =
           state.Decide([&] { return function_.react(state, event); },
                        kCheckpointBytes * stored_.streams.size(), MetadataOfReaction(event));
-      if (IsLocalFault(status)) {
+      // A deployment must not park an event.
+      if (IsLocalFault(status) ||
+          GUARD_AGAINST("library.deployment-parks-nothing", LacksUniqueIndex(status))) {
         return status;
       }
       if (!GUARD("library.skips-no-event", status.ok())) {

@@ -42,6 +42,13 @@ TEST_F(DirectoryFormatTest, TheBarrierStaysThroughLaterOpens) {
   EXPECT_EQ(StoredFormat(), "4");
 }
 
+TEST_F(DirectoryFormatTest, TheBarrierOfARetirementStaysThroughTheOtherOne) {
+  ASSERT_OK(data_.Open()->RaiseRetirementBarrier(support::Soon()));
+  EXPECT_FALSE(data_.Open()->RaiseBarrier(support::Soon()).value());
+  EXPECT_OK(OpenReadOnly(data_.path()));
+  EXPECT_EQ(StoredFormat(), "5");
+}
+
 TEST_F(DirectoryFormatTest, KeepsFormatWhenDiskIsFull) {
   FaultyDisk disk;
   Options options = data_.options();

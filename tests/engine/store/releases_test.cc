@@ -32,8 +32,12 @@ class ReleasesTest : public TwoReleasesTest {
 TEST_F(ReleasesTest, ANewStoreBeginsAtItsFirstReleaseAndLocksNoToolOut) {
   const auto seven = Open(7).value();
   EXPECT_EQ(OldestRelease(*seven), 7U);
-  support::ExpectErrorLogs();
-  EXPECT_THAT(Open(6), IsRetired());
+  ASSERT_OK(seven->Write(Deposit));
+  const EventTable<int> unread(1, "accounts", [](int, std::string_view) {
+    ADD_FAILURE() << "a retired release replays";
+    return 0;
+  });
+  EXPECT_THAT(Store::Open(url, {unread}, {.release = 6}), IsRetired());
   const auto tool = Open(0).value();
   EXPECT_EQ(OldestRelease(*tool), 7U);
   EXPECT_OK(tool->Write(Deposit));
@@ -64,7 +68,8 @@ TEST_F(ReleasesTest, AToolThatStartsLaterResetsTheCandidate) {
   const auto two = Open(2).value();
   const auto candidate_is = [&](std::uint32_t release) {
     return support::WaitFor(
-        [&] { return ReportReleases(CoreOf(*two)).value().candidate == release; }, support::Soon());
+        [&] { return two->Read(ReleaseTable(), kReleasesKey).value().candidate == release; },
+        support::Soon());
   };
   ASSERT_TRUE(candidate_is(2));
   const auto tool = Open(0).value();
@@ -81,7 +86,6 @@ TEST_F(ReleasesTest, RetiringAtOnceIsRefusedWhileAnOlderProcessRunsOrNoneWouldBe
   one.reset();
   EXPECT_TRUE(support::WaitFor([&] { return RetireReleasesBefore(CoreOf(*two), 2).ok(); },
                                support::Soon()));
-  support::ExpectErrorLogs();
   EXPECT_THAT(Open(1), IsRetired());
 }
 

@@ -54,6 +54,24 @@ TEST_F(RollbackTest, AUniqueIndexWithSinceRefusesNoProcessBeforeTheRetirement) {
   EXPECT_THAT(Put(*Open(), "e", 2), LacksIndex());
 }
 
+TEST_F(RollbackTest, ASubscriberThatLacksAnIndexParksNoEvent) {
+  const EventLog parked(9, "parked");
+  const auto older = Open({parked});
+  const auto newer = Open({by_limit});
+  const auto react = [](const Reader&, const Record&) { return Changes{kLimits.Put("a", "1")}; };
+  const auto job =
+      older->SubscribeAsLeader("set", kNotes, react, {.park_after = 1, .parked = parked}).value();
+  ASSERT_OK(Commit(*older, {kNotes.Append("1")}));
+  const auto is_passed = [&] {
+    return older->JobCheckpoint("set", kNotes).value() != Checkpoint();
+  };
+  ASSERT_TRUE(Await([&] { return !job->status().ok() || is_passed(); }));
+  EXPECT_THAT(job->status(), StatusIs(StatusCode::kUnavailable, HasSubstr("by-limit")));
+  ASSERT_OK(older->DropUniqueIndex(kLimits, "by-limit"));
+  ASSERT_TRUE(Await(is_passed));
+  EXPECT_EQ(older->Read(kLimits, "a").value(), 1);
+}
+
 class RenamingTest : public RollbackTest {
  protected:
   static std::unique_ptr<Job> Start(Store& on, const std::string& name,
