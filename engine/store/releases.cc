@@ -51,7 +51,7 @@ absl::Status ChangeReleases(StoreCore& core,
     });
   };
   RETURN_IF_ERROR(CommitWrite(core, body, {.timeout = timeout}).status());
-  if (after.oldest != before.oldest) {
+  if (after.oldest != before.oldest && before.newest != 0) {
     Log(Severity::kInfo, "older releases can no longer run", {{"oldest_release", after.oldest}});
   }
   return absl::OkStatus();

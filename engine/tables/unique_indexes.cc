@@ -85,10 +85,11 @@ Decision KeepUniqueIndexes(const TableSpec& table, const Reader& state) {
   if (GUARD("library.declares-unique", undeclared.empty())) {
     return AddIndexes(table, state, false);
   }
-  absl::Status refusal = absl::UnavailableError(absl::StrFormat(
-      "%s has the unique index %s, which this program lacks; try again, because the index ends 20 "
-      "seconds after the last process that declares it",
-      table.stream.name(), undeclared.front()));
+  absl::Status refusal =
+      absl::UnavailableError(absl::StrFormat("%s has the unique index %s, which this program "
+                                             "lacks; try again, because the index ends once "
+                                             "no process has declared it for 20 seconds",
+                                             table.stream.name(), undeclared.front()));
   refusal.SetPayload(kLacksIndexMark, absl::Cord());
   return refusal;
 }

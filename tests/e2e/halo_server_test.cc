@@ -228,7 +228,7 @@ TEST(HaloServerTest, AnEmptyDatabaseNeedsMigrating) {
   EXPECT_THAT(first.out, HasSubstr("0001_init.sql"));
   const Finished second = RunServer({"migrate", "--database-url-file", url});
   EXPECT_EQ(second.exit.code, 0);
-  EXPECT_THAT(second.out, HasSubstr("database schema at v9\n"));
+  EXPECT_THAT(second.out, HasSubstr("database schema at v10\n"));
   EXPECT_THAT(second.out, Not(HasSubstr("0001_init.sql")));
 }
 

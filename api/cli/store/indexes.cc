@@ -39,7 +39,9 @@ absl::Status IndexesList(const IndexFlags& flags, Format format, std::ostream& o
 void PrintDroppedIndex(const JsonValue& result, std::ostream& out) {
   const std::string index =
       "the unique index " + Cell(result, "index") + " of " + Cell(result, "table");
-  out << (FlagAt(result, "changed") ? "dropped " + index : index + " was dropped already") << "\n";
+  out << (FlagAt(result, "changed") ? "dropped " + index : index + " was dropped already")
+      << "\nprocesses that declare it still check their own writes, and the next start of one puts "
+         "it back in force\n";
 }
 
 absl::Status IndexesDrop(const IndexFlags& flags, Format format, std::ostream& out) {

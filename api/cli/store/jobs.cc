@@ -117,7 +117,8 @@ void PrintSkippedEvent(const JsonValue& result, std::ostream& out) {
   const std::string key = Cell(result, "key") + Cell(result, "keyHex");
   out << Cell(result, "job") << " has skipped event " << Cell(result, "position") << " of "
       << Cell(result, "stream") << ", written at " << Cell(result, "at")
-      << (key.empty() ? "" : " for the key " + key) << "\n";
+      << (key.empty() ? "" : " for the key " + key)
+      << (FlagAt(result, "paused") ? ", and stays paused\n" : "\n");
 }
 
 absl::Status JobsSkip(const JobFlags& flags, Format format, std::ostream& out) {
@@ -130,7 +131,8 @@ absl::Status JobsSkip(const JobFlags& flags, Format format, std::ostream& out) {
   JsonObject result{{"job", job.lease},
                     {"stream", place.stream.name},
                     {"position", Raw(event.position)},
-                    {"at", engine::FormatTimestamp(event.at)}};
+                    {"at", engine::FormatTimestamp(event.at)},
+                    {"paused", job.is_paused}};
   if (!engine::IsUtf8(event.key)) {
     result["keyHex"] = engine::ToHex(event.key);
   } else if (!event.key.empty()) {

@@ -3,8 +3,11 @@
 #include <algorithm>
 #include <limits>
 
+#include <unistd.h>
+
 #include "api/cli/core/nouns.h"
 #include "api/cli/core/report.h"
+#include "api/cli/core/terminal.h"
 #include "api/cli/store/program_store.h"
 #include "api/common/json_path.h"
 #include "engine/base/status_macros.h"
@@ -15,6 +18,7 @@ namespace {
 struct ReleaseFlags {
   StorageFlags store;
   std::uint64_t release = 0;
+  bool is_confirmed = false;
 };
 
 // The number 0 stands for none.
@@ -32,6 +36,9 @@ void PrintReleases(const JsonValue& result, std::ostream& out) {
                {"next oldest", "candidate"},
                {"nothing older has run since", "since"}},
               out);
+  if (!ValueAt(result, "candidate").is_null()) {
+    out << "the next becomes the oldest at that time plus the program's rollback_time\n";
+  }
   if (!ValueAt(result, "running").is_null()) {
     out << "\n";
     PrintList(ListAt(result, "running"), {{"PROCESS", "process"}, {"RELEASE", "release"}},
@@ -70,6 +77,10 @@ absl::Status ReleasesRetire(const ReleaseFlags& flags, Format format, std::ostre
   }
   const auto release = static_cast<std::uint32_t>(flags.release);
   ASSIGN_OR_RETURN(const auto opened, OpenProgramStoreForWriting(flags.store));
+  if (!flags.is_confirmed && isatty(STDIN_FILENO) == 1) {
+    RETURN_IF_ERROR(AskToConfirm("No release before " + std::to_string(release) +
+                                 " can ever open this store again. Retire them?"));
+  }
   ASSIGN_OR_RETURN(auto store, engine::OperatorStore::Open(opened));
   ASSIGN_OR_RETURN(const std::uint32_t before, store.RetireReleasesBefore(release));
   return PrintResult(
@@ -84,10 +95,12 @@ void AddReleaseCommands(Command& halo) {
                                       "halo releases --database-url-file url");
   auto& flags = releases.Bind(ReleasesList);
   AddStorageFlags(releases, flags.store);
-  AddProgramCommand(releases, flags, ReleasesRetire, "retire",
-                    "keep all releases before this one from ever running again",
-                    "halo releases retire --database-url-file url 7")
-      .Add("RELEASE", &flags.release, "the oldest release that may still run", {.required = true});
+  Command& retire = AddProgramCommand(releases, flags, ReleasesRetire, "retire",
+                                      "keep all releases before this one from ever running again",
+                                      "halo releases retire --database-url-file url 7");
+  retire.Add("RELEASE", &flags.release, "the oldest release that may still run",
+             {.required = true});
+  retire.Add("-y,--yes", &flags.is_confirmed, "do not ask, even on a terminal");
 }
 
 }  // namespace api::cli

@@ -91,9 +91,9 @@ absl::Status CommitSkip(StoreCore& core, const StoredCheckpoint& stored, Checkpo
     const Checkpoint present = stored.Get(state).Of(events.id());
     if (next == nullptr ||
         !GUARD("library.skips-named-event", present == before && next->position == event)) {
-      return absl::FailedPreconditionError(
-          absl::StrFormat("the job %s has handled %d events, and event %d is not waiting next",
-                          stored.lease, Raw(present.position()), Raw(event)));
+      return absl::FailedPreconditionError(absl::StrFormat(
+          "event %d is not waiting next; the job %s has handled the events up to %d", Raw(event),
+          stored.lease, Raw(present.position())));
     }
     return stored.Put(state, CheckpointOfOne(events, Checkpoint::After(*next)));
   };

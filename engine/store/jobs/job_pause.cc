@@ -55,7 +55,7 @@ bool JobPause::Look(const View& view) {
   const bool holds = HoldsIn(view);
   if (holds_.exchange(holds) != holds) {
     Log(holds ? Severity::kWarning : Severity::kInfo,
-        holds ? "a job is paused until somebody runs `halo jobs resume`" : "a job is resumed",
+        holds ? "a job is paused; `halo jobs` shows the name to resume" : "a job is resumed",
         {{"lease", lease_}});
   }
   return holds;

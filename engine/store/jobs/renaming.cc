@@ -24,7 +24,7 @@ bool IsNamePaused(const Reader& state, const std::string& job, const Stream& str
 
 // Returns the name that took the job's checkpoint, or an empty text if no row names one.
 std::string SuccessorOf(const Reader& state, const std::string& job, const Stream& stream) {
-  const std::string prefix = CheckpointKey(job, stream) + ">";
+  const std::string prefix = KeyOfRenaming(CheckpointKey(job, stream), "");
   std::string successor;
   state.ForEach(CheckpointTable(), prefix, [&](std::string_view key, const Checkpoint& /*mark*/) {
     successor = key.substr(prefix.size());
@@ -50,10 +50,11 @@ void MoveCheckpoint(const Reader& state, const Stream& stream, const std::string
                                      : table.Put(CheckpointKey(to, stream), moved->ToString()));
   for (const std::string& job : {from, to}) {
     changes.push_back(
-        table.Remove(CheckpointKey(job, stream) + ">" + SuccessorOf(state, job, stream)));
+        table.Remove(KeyOfRenaming(CheckpointKey(job, stream), SuccessorOf(state, job, stream))));
   }
-  for (const std::string& suffix : {std::string(), ">" + to}) {
-    changes.push_back(table.Put(CheckpointKey(from, stream) + suffix, MarkOfRenaming().ToString()));
+  const std::string left = CheckpointKey(from, stream);
+  for (const std::string& key : {left, KeyOfRenaming(left, to)}) {
+    changes.push_back(table.Put(key, MarkOfRenaming().ToString()));
   }
 }
 
@@ -63,7 +64,7 @@ Changes ForgetRenamingsTo(const Reader& state, const StoredCheckpoint& stored) {
   Changes removals;
   state.ForEach(CheckpointTable(), "", [&](std::string_view key, const Checkpoint& checkpoint) {
     const auto names_job = [&](const Stream& stream) {
-      return key.ends_with("/" + stream.name() + ">" + stored.job);
+      return key.ends_with(KeyOfRenaming("/" + stream.name(), stored.job));
     };
     if (IsMarkOfRenaming(&checkpoint) && std::ranges::any_of(stored.streams, names_job)) {
       removals.push_back(CheckpointTable().Remove(std::string(key)));
@@ -137,6 +138,7 @@ void Renaming::TakeBack(const Reader& state, const Stream& stream, Changes& chan
 
 absl::Status Renaming::CheckHasPlace(const Reader& state) {
   std::optional<std::string> holder;
+  bool is_holder_paused = false;
   for (const Stream& stream : stored_.streams) {
     if (!HasMark(state, stored_.job, stream)) {
       marks_.erase(stream.id());
@@ -147,6 +149,7 @@ absl::Status Renaming::CheckHasPlace(const Reader& state) {
       mark = {version, SystemClock().SinceBoot()};
     }
     holder = HolderOf(state, stored_.job, stream);
+    is_holder_paused = is_holder_paused || IsNamePaused(state, *holder, stream);
   }
   if (!holder) {
     may_take_back_ = false;
@@ -158,11 +161,11 @@ absl::Status Renaming::CheckHasPlace(const Reader& state) {
         "a job with another name has taken over; to go back, restart with that one as former_name, "
         "or reset this job");
   }
-  return RetryAfter(kRenamedJobPause,
-                    absl::FailedPreconditionError(
-                        "the job " + *holder +
-                        " has taken over; this one goes on 20 seconds "
-                        "after the last process that runs it, unless that job is paused"));
+  const std::string until = is_holder_paused
+                                ? ", and is paused; run `halo jobs resume " + *holder + "`"
+                                : "; this one goes on once nobody has run that for 20 seconds";
+  return RetryAfter(kRenamedJobPause, absl::FailedPreconditionError("the job " + *holder +
+                                                                    " has taken over" + until));
 }
 
 }  // namespace engine::inline libhalo

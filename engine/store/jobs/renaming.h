@@ -10,6 +10,10 @@
 
 namespace engine::inline libhalo {
 
+inline std::string KeyOfRenaming(const std::string& checkpoint, const std::string& new_name) {
+  return checkpoint + ">" + new_name;
+}
+
 // One thread at a time; never blocks.
 class Renaming {
  public:

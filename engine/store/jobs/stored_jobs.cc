@@ -6,6 +6,7 @@
 
 #include "engine/store/jobs/admin.h"
 #include "engine/store/jobs/job_pause.h"
+#include "engine/store/jobs/renaming.h"
 #include "engine/store/own_streams.h"
 #include "engine/tables/table_image.h"
 
@@ -43,6 +44,7 @@ class JobFinder {
     ASSIGN_OR_RETURN(const auto error, ReadJobError(engine_.key_value(), lease, deadline_));
     job.last_error = error.value_or(absl::OkStatus());
     listed_.insert(job.pause_names.begin(), job.pause_names.end());
+    AddPausesOfFormerNames(job);
     jobs_.push_back(std::move(job));
     return absl::OkStatus();
   }
@@ -63,6 +65,18 @@ class JobFinder {
  private:
   const TableTree::Snapshots& checkpoints() const {
     return TableImage::In(view_, CheckpointTable()).rows_in_memory();
+  }
+
+  // A job obeys the pause of its former name, so it shows that, and resuming it ends that too.
+  void AddPausesOfFormerNames(StoredJob& job) const {
+    const std::string name = job.lease.substr(0, job.lease.rfind('/'));
+    for (const TableRowPtr& row : checkpoints()) {
+      const std::optional<std::string> paused = PausedNameIn(row->key);
+      if (paused && FindRowIn(checkpoints(), KeyOfRenaming(*paused, name)) != nullptr) {
+        job.pause_names.push_back(*paused);
+        job.is_paused = true;
+      }
+    }
   }
 
   // The lease of any job may end like a stream's name. Only a subscriber has a checkpoint or the

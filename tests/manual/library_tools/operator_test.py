@@ -96,11 +96,23 @@ class OperatorTest(OfficeCase):
         halo(store, "jobs", "pause", "post")
         office = self.office(store, "jobs")
         office.do("note n2")
-        until(lambda: "error" in jobs(store).get(MAIL, {}), "the former name waits")
+        until(lambda: "jobs resume post" in jobs(store).get(MAIL, {}).get("error", ""),
+              "the former name waits")
         time.sleep(5)  # Without the pause, it would take its place back after three seconds.
         self.assertEqual(office.show()["sent"], "")
         office, _ = self.at_rest(store, office, "jobs", "resume", "post")
         until(lambda: office.show()["sent"] == "n2", "the former name goes on")
+
+    def test_the_pause_of_a_former_name_shows_and_ends_under_the_new_one(self):
+        store = self.empty_stores()[1]
+        self.working(store)
+        self.office(store, "post")
+        post = "post/bookings.notes"
+        until(lambda: "has taken over" in jobs(store)[MAIL].get("error", ""), "both names run")
+        halo(store, "jobs", "pause", "mail")
+        self.assertTrue(jobs(store)[post]["paused"])
+        self.assertEqual(halo(store, "jobs", "resume", "post"), f"resumed {post}\n")
+        self.assertFalse(any(job["paused"] for job in jobs(store).values()))
 
     def test_a_paused_job_is_not_removed(self):
         store = self.empty_stores()[1]
@@ -156,7 +168,7 @@ class OperatorTest(OfficeCase):
             office = self.office(store)
             drop = ["indexes", "drop", "bookings", "by-seat"]
             office, said = self.at_rest(store, office, *drop)
-            self.assertEqual(said, "dropped the unique index by-seat of bookings\n")
+            self.assertRegex(said, "^dropped the unique index by-seat of bookings\n")
             office.do("book a s1", "book b s1")
             office.stop()
             self.assertIn("dropped already", halo(store, *drop))
