@@ -3,9 +3,12 @@
 #include <algorithm>
 #include <set>
 
+#include <absl/strings/str_format.h>
+
 #include "engine/backend/activity.h"
 #include "engine/backend/row_damage.h"
 #include "engine/backend/stream_walk.h"
+#include "engine/base/guard.h"
 #include "engine/base/random.h"
 #include "engine/store/jobs/admin.h"
 #include "engine/store/jobs/job_pause.h"
@@ -61,9 +64,19 @@ absl::StatusOr<Activity> ActivityOf(Engine& engine) {
   return reader->ReadActivity(OperatorDeadline());
 }
 
+absl::StatusOr<std::optional<Record>> NextEventIn(Journal& journal, const JobPlace& place) {
+  StreamWalk walk(journal, {.stream = place.stream.id,
+                            .after = {place.after.position(), place.after.digest()},
+                            .last = {place.end},
+                            .page_rows = 1});
+  const absl::StatusOr<const Record*> next = walk.Next(OperatorDeadline());
+  RETURN_IF_ERROR(WithStreamName({place.stream}, next.status()));
+  return *next == nullptr ? std::nullopt : std::optional(**next);
+}
+
 // A checkpoint needs only the number and the name of a stream.
 StoredCheckpoint CheckpointIn(const StoredJob& job, std::span<const JobPlace> places) {
-  StoredCheckpoint stored{job.lease.substr(0, job.lease.rfind('/')), {}, job.lease};
+  StoredCheckpoint stored{job.name(), {}, job.lease};
   for (const JobPlace& place : places) {
     stored.streams.push_back(EventLog(Raw(place.stream.id), place.stream.name));
   }
@@ -96,9 +109,7 @@ absl::StatusOr<StoredJob> FindJob(Engine& engine, const std::string& name) {
   if (const auto job = std::ranges::find(jobs, name, &StoredJob::lease); job != jobs.end()) {
     return *job;
   }
-  std::erase_if(jobs, [&name](const StoredJob& job) {
-    return job.lease.substr(0, job.lease.rfind('/')) != name;
-  });
+  std::erase_if(jobs, [&name](const StoredJob& job) { return job.name() != name; });
   if (jobs.empty()) {
     return absl::NotFoundError("the store has no job " + name + "; `halo jobs` lists them");
   }
@@ -189,15 +200,20 @@ absl::StatusOr<bool> OperatorStore::SetPaused(const StoredJob& job, bool is_paus
 
 absl::StatusOr<Record> OperatorStore::SkipEvent(const StoredJob& job, const JobPlace& place,
                                                 Position event) {
-  StreamWalk walk(core_->runtime().journal(),
-                  {.stream = place.stream.id,
-                   .after = {place.after.position(), place.after.digest()},
-                   .last = {place.end},
-                   .page_rows = 1});
-  const absl::StatusOr<const Record*> next = walk.Next(OperatorDeadline());
-  RETURN_IF_ERROR(WithStreamName({place.stream}, next.status()));
-  RETURN_IF_ERROR(CommitSkip(*core_, CheckpointIn(job, {&place, 1}), place.after, *next, event));
-  return **next;
+  Journal& journal = core_->runtime().journal();
+  ASSIGN_OR_RETURN(const std::optional<Record> next, NextEventIn(journal, place));
+  for (const JobPlace& other : job.places) {
+    ASSIGN_OR_RETURN(const std::optional<Record> rival, NextEventIn(journal, other));
+    if (next && rival && next->position == event &&
+        GUARD_AGAINST("operator.skips-first-event", rival->tx < next->tx)) {
+      return absl::FailedPreconditionError(
+          absl::StrFormat("the next event of the job %s is event %d of %s", job.lease,
+                          Raw(rival->position), other.stream.name));
+    }
+  }
+  RETURN_IF_ERROR(CommitSkip(*core_, CheckpointIn(job, {&place, 1}), place.after,
+                             next ? &*next : nullptr, event));
+  return next.value_or(Record());
 }
 
 absl::StatusOr<MergedCheckpoint> OperatorStore::ResetJob(const StoredJob& job,

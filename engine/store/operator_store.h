@@ -28,6 +28,8 @@ struct JobPlace {
 };
 
 struct StoredJob {
+  std::string name() const { return lease.substr(0, lease.rfind('/')); }
+
   std::string lease;
   std::vector<JobPlace> places = {};          // Only a subscriber or an outbox has any.
   std::vector<std::string> pause_names = {};  // As engine/store/jobs/job_pause.h has them.

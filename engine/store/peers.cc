@@ -55,18 +55,20 @@ std::string WordOfJob(const std::string& name) {
   return "job=" + name;
 }
 
-std::optional<Peers> Peers::Of(const Roster& roster) {
+std::optional<Peers> Peers::Of(const Roster& roster, std::uint32_t oldest_release) {
   std::shared_ptr<const Roster::Heard> heard = roster.heard();
   if (heard == nullptr || SystemClock().SinceBoot() - heard->at > heard->patience) {
     return std::nullopt;
   }
-  return Peers(std::move(heard));
+  return Peers(std::move(heard), oldest_release);
 }
 
 std::vector<const Replica*> Peers::HeardAfter(Timestamp time) const {
   std::vector<const Replica*> processes;
   for (const Replica& replica : heard_->pulse.replicas) {
-    if (replica.at > time && !replica.name.starts_with(kCommandPrefix)) {
+    const std::uint32_t release = ReleaseOf(replica);
+    if (replica.at > time && !replica.name.starts_with(kCommandPrefix) &&
+        (release == 0 || release >= oldest_release_)) {
       processes.push_back(&replica);
     }
   }

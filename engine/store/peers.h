@@ -28,8 +28,9 @@ struct RunningProcess {
 // counts as release 0 of another build that declares everything. Immutable; never blocks.
 class Peers {
  public:
-  // Returns nothing unless a heartbeat has been acknowledged lately.
-  static std::optional<Peers> Of(const Roster& roster);
+  // Returns nothing unless a heartbeat has been acknowledged lately. It leaves out the processes of
+  // retired releases, which have stopped although they still send heartbeats.
+  static std::optional<Peers> Of(const Roster& roster, std::uint32_t oldest_release = 0);
 
   // The store's time at that heartbeat.
   Timestamp now() const { return heard_->pulse.now; }
@@ -45,11 +46,13 @@ class Peers {
   bool IsSaidByAnotherBuild(const std::string& word) const;
 
  private:
-  explicit Peers(std::shared_ptr<const Roster::Heard> heard) : heard_(std::move(heard)) {}
+  Peers(std::shared_ptr<const Roster::Heard> heard, std::uint32_t oldest_release)
+      : heard_(std::move(heard)), oldest_release_(oldest_release) {}
 
   std::vector<const Replica*> HeardAfter(Timestamp time) const;
 
   std::shared_ptr<const Roster::Heard> heard_;
+  std::uint32_t oldest_release_;
 };
 
 }  // namespace engine::inline libhalo

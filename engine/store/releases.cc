@@ -24,17 +24,10 @@ Releases ReleasesIn(const View& view) {
                                             : *static_cast<const Releases*>(row->state.get());
 }
 
-// A retired process has stopped, although it still sends heartbeats.
-std::optional<RunningProcess> OldestProcess(const Peers& peers, Timestamp since,
-                                            const Releases& row) {
-  std::optional<RunningProcess> oldest;
-  for (RunningProcess& process : peers.RunningSince(since)) {
-    const bool is_retired = process.release != 0 && process.release < row.oldest;
-    if (!is_retired && (!oldest || process.release < oldest->release)) {
-      oldest = std::move(process);
-    }
-  }
-  return oldest;
+std::optional<RunningProcess> OldestProcess(const Peers& peers, Timestamp since) {
+  const std::vector<RunningProcess> running = peers.RunningSince(since);
+  return running.empty() ? std::nullopt
+                         : std::optional(std::ranges::min(running, {}, &RunningProcess::release));
 }
 
 // `change` gets the row as the write sees it.
@@ -62,16 +55,16 @@ absl::StatusOr<Peers> ListenToPeers(StoreCore& core,
                                     absl::FunctionRef<bool(const Peers&)> is_enough) {
   for (const Deadline deadline = core.NewDeadline(); !deadline.HasPassed();
        SleepFor(kListeningPause)) {
-    if (const auto peers = Peers::Of(core.runtime().roster()); peers && is_enough(*peers)) {
+    if (const auto peers = PeersOf(core); peers && is_enough(*peers)) {
       return *peers;
     }
   }
   return absl::UnavailableError("heartbeats fail, so it is not known which processes run");
 }
 
-absl::Status CheckNoneOlderRuns(StoreCore& core, std::uint32_t release, const Releases& row) {
+absl::Status CheckNoneOlderRuns(StoreCore& core, std::uint32_t release) {
   const auto older_since = [&](const Peers& peers, Timestamp since) {
-    const std::optional<RunningProcess> oldest = OldestProcess(peers, since, row);
+    const std::optional<RunningProcess> oldest = OldestProcess(peers, since);
     return oldest && oldest->release < release ? oldest : std::nullopt;
   };
   ASSIGN_OR_RETURN(const Peers peers, ListenToPeers(core, [&](const Peers& heard) {
@@ -96,6 +89,10 @@ std::string WhyRetired(std::uint32_t release, std::uint32_t oldest) {
 }
 
 }  // namespace
+
+std::optional<Peers> PeersOf(StoreCore& core) {
+  return Peers::Of(core.runtime().roster(), ReleasesIn(*core.runtime().main().Last()).oldest);
+}
 
 absl::Status CheckNotRetired(std::uint32_t release, const View& view) {
   const std::uint32_t oldest = release == 0 ? 0 : ReleasesIn(view).oldest;
@@ -135,7 +132,7 @@ absl::Status ReleaseKeeper::Join(Timestamp imported_at) {
   RETURN_IF_ERROR(ChangeReleases(core_, [&](Releases& row, const View& view) {
     if (row.newest == 0 && view.at <= imported_at) {
       row.oldest = row.candidate =
-          OldestProcess(peers, peers.now(), row).value_or(RunningProcess()).release;
+          OldestProcess(peers, peers.now()).value_or(RunningProcess()).release;
     }
     // A program without a number cannot reset the candidate, and may have run until now.
     if (release < row.candidate ||
@@ -149,7 +146,7 @@ absl::Status ReleaseKeeper::Join(Timestamp imported_at) {
 
 absl::Status ReleaseKeeper::Look() {
   const ViewPtr view = core_.runtime().main().Last();
-  const std::optional<Peers> peers = Peers::Of(core_.runtime().roster());
+  const std::optional<Peers> peers = PeersOf(core_);
   if (core_.options().release == 0 || !peers || !CheckHealthy(*view).ok()) {
     return absl::OkStatus();
   }
@@ -170,7 +167,7 @@ absl::Status ReleaseKeeper::Look() {
 Releases ReleaseKeeper::Next(Releases row, const Peers& peers) const {
   row.newest = std::max(row.newest, core_.options().release);  // A restore may have lowered it.
   const bool has_candidate = row.candidate > row.oldest;
-  const std::uint32_t lowest = OldestProcess(peers, has_candidate ? row.since : peers.now(), row)
+  const std::uint32_t lowest = OldestProcess(peers, has_candidate ? row.since : peers.now())
                                    .value_or(RunningProcess())
                                    .release;
   if (!has_candidate) {
@@ -223,7 +220,7 @@ absl::StatusOr<std::uint32_t> RetireReleasesBefore(StoreCore& core, std::uint32_
         "the newest release that has opened the store is %d, so that would leave none to run",
         seen.newest));
   }
-  RETURN_IF_ERROR(CheckNoneOlderRuns(core, release, seen));
+  RETURN_IF_ERROR(CheckNoneOlderRuns(core, release));
   RETURN_IF_ERROR(ChangeReleases(core, [release](Releases& row, const View& /*view*/) {
     row.oldest = std::max(row.oldest, release);
     row.candidate = std::max(row.candidate, release);

@@ -11,6 +11,9 @@ namespace engine::inline libhalo {
 
 class StoreCore;
 
+// Works as Peers::Of, with the oldest release of the last view.
+std::optional<Peers> PeersOf(StoreCore& core);
+
 // Fails with kUnavailable if the view's row has retired that release. Never blocks.
 absl::Status CheckNotRetired(std::uint32_t release, const View& view);
 // Open asks this first, so that a retired release does not replay for an hour before it fails.

@@ -62,7 +62,7 @@ absl::Status UniqueIndexKeeper::Look() {
 }
 
 absl::Status UniqueIndexKeeper::EndUndeclared(const TableSpec& table, Sighting sighting) {
-  const std::optional<Peers> peers = Peers::Of(core_.runtime().roster());
+  const std::optional<Peers> peers = PeersOf(core_);
   const std::string& key = table.stream.name();
   std::vector<std::string> ended;
   const auto end = [&](const Reader& state) {

@@ -152,7 +152,7 @@ absl::StatusOr<bool> SampleFoldsAlike(const TableSpec& table, const RowSource& r
   StateSample sample(table, rows, journal, deadline);
   const absl::Status checked = sample.Check(last);
   if (checked.ok()) {
-    Log(sample.keys() == 0 ? Severity::kWarning : Severity::kInfo,
+    Log(sample.keys() < sample.keys_left_out() ? Severity::kWarning : Severity::kInfo,
         "folded a sample of the states that another build has saved",
         {{"stream", table.stream.name()},
          {"keys", sample.keys()},

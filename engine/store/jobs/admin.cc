@@ -144,20 +144,13 @@ absl::Status Store::RemoveJob(const std::string& name, std::vector<Stream> event
     return UnknownJobError(stored.lease);
   }
   ASSIGN_OR_RETURN(const JobList::Claim claim, CheckNotRunning(*core_, stored));
-  Changes removals;
   for (const std::string& key : stored.Keys()) {
     RETURN_IF_ERROR(
         core_->runtime().engine().key_value().Delete(StartMarkOf(key), core_->NewDeadline()));
     core_->jobs().ForgetStarted(key);
-    removals.push_back(CheckpointTable().Remove(key));
   }
   const auto remove = [&](ViewReader& state) {
-    return state.Decide([&] {
-      // A former name would otherwise take over a place that is gone, and repeat all its work.
-      Changes changes = ForgetRenamingsTo(state, stored);
-      changes.insert(changes.end(), removals.begin(), removals.end());
-      return changes;
-    });
+    return state.Decide([&] { return RemoveCheckpoints(state, stored); });
   };
   RETURN_IF_ERROR(CommitWrite(*core_, remove, {}).status());
   return ShareJobStatus(core_->runtime().engine().key_value(), stored.lease, absl::OkStatus());

@@ -62,7 +62,7 @@ class DueRows final : public RetriedWork {
     if ((stopped_row_.ok() && !failed_.has_hopeless()) || !next_hand_over_.HasPassed()) {
       return false;
     }
-    const std::optional<Peers> peers = Peers::Of(core().runtime().roster());
+    const std::optional<Peers> peers = PeersOf(core());
     return peers && peers->IsSaidByAnotherBuild(*word_);
   }
 

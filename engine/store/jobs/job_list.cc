@@ -34,6 +34,12 @@ absl::StatusOr<JobList::Claim> JobList::ClaimNames(std::vector<std::string> name
   return claim;
 }
 
+bool JobList::IsClaimed(const std::string& name) const {
+  const MutexLock lock(mutex_);
+  const auto claim = claims_.find(name);
+  return claim != claims_.end() && !claim->second.expired();
+}
+
 void JobList::NoteStarted(const std::string& checkpoint) {
   const MutexLock lock(mutex_);
   started_.insert(checkpoint);

@@ -31,6 +31,7 @@ class JobList {
   using Claim = std::shared_ptr<const std::vector<std::string>>;
   // Fails with kAlreadyExists if another claim has one of the names.
   absl::StatusOr<Claim> ClaimNames(std::vector<std::string> names);
+  bool IsClaimed(const std::string& name) const;
 
   // These remember the checkpoints of the subscribers that this process has started.
   void NoteStarted(const std::string& checkpoint);

@@ -26,6 +26,10 @@ absl::StatusOr<JobStart> JobStart::Make(StoreCore& core, const StoredCheckpoint&
   if (options.starts_at_end) {
     RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
     RETURN_IF_ERROR(start.StartAtEnd());
+  } else if (const ViewPtr view = core.runtime().main().Last();
+             start.renaming_.TakesPausedPlace(ViewReader(core.declared(), *view))) {
+    RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
+    RETURN_IF_ERROR(start.TakePlace({}));
   }
   for (const std::string& key : stored.Keys()) {
     core.jobs().NoteStarted(key);
@@ -56,14 +60,18 @@ absl::Status JobStart::StartAtEnd() {
   return CommitWrite(*core_, begin, {}).status();
 }
 
+absl::Status JobStart::TakePlace(const WriteOptions& options) const {
+  const auto move = [this](ViewReader& state) {
+    return state.Decide([&] { return renaming_.TakePlace(state); });
+  };
+  return CommitWrite(*core_, move, options).status();
+}
+
 absl::StatusOr<bool> JobStart::Prepare(const View& view, const Term& term) {
   const WriteOptions fenced = {.fence = term.fence(), .timeout = kJobWriteTimeout};
   const ViewReader seen(core_->declared(), view);
   if (!GUARD("library.takes-former-place", renaming_.TakePlace(seen).empty())) {
-    const auto move = [&](ViewReader& state) {
-      return state.Decide([&] { return renaming_.TakePlace(state); });
-    };
-    RETURN_IF_ERROR(CommitWrite(*core_, move, fenced).status());
+    RETURN_IF_ERROR(TakePlace(fenced));
     return true;
   }
   RETURN_IF_ERROR(renaming_.CheckHasPlace(seen));

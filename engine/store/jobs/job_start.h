@@ -27,6 +27,7 @@ class JobStart {
         renaming_(core, stored, options.former_name),
         starts_at_end_(options.starts_at_end) {}
 
+  absl::Status TakePlace(const WriteOptions& options) const;
   absl::Status StartAtEnd();
   absl::Status StartAgain(const View& view, const WriteOptions& fenced) const;
   // It returns as Prepare does.

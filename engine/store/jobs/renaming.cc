@@ -53,23 +53,42 @@ void MoveCheckpoint(const Reader& state, const Stream& stream, const std::string
         table.Remove(KeyOfRenaming(CheckpointKey(job, stream), SuccessorOf(state, job, stream))));
   }
   const std::string left = CheckpointKey(from, stream);
+  if (IsNamePaused(state, from, stream)) {
+    changes.push_back(table.Remove(PauseKeyOf(left)));
+    changes.push_back(table.Put(PauseKeyOf(CheckpointKey(to, stream)), Checkpoint().ToString()));
+  }
   for (const std::string& key : {left, KeyOfRenaming(left, to)}) {
     changes.push_back(table.Put(key, MarkOfRenaming().ToString()));
   }
 }
 
-}  // namespace
-
-Changes ForgetRenamingsTo(const Reader& state, const StoredCheckpoint& stored) {
-  Changes removals;
-  state.ForEach(CheckpointTable(), "", [&](std::string_view key, const Checkpoint& checkpoint) {
-    const auto names_job = [&](const Stream& stream) {
-      return key.ends_with(KeyOfRenaming("/" + stream.name(), stored.job));
-    };
-    if (IsMarkOfRenaming(&checkpoint) && std::ranges::any_of(stored.streams, names_job)) {
-      removals.push_back(CheckpointTable().Remove(std::string(key)));
+// Returns the keys of the rows that name the job as a successor.
+std::vector<std::string> RenamingsTo(const Reader& state, const std::string& job,
+                                     const Stream& stream) {
+  const std::string end = KeyOfRenaming("/" + stream.name(), job);
+  std::vector<std::string> keys;
+  state.ForEach(CheckpointTable(), "", [&](std::string_view key, const Checkpoint& /*mark*/) {
+    if (key.ends_with(end)) {
+      keys.emplace_back(key);
     }
   });
+  return keys;
+}
+
+}  // namespace
+
+Changes RemoveCheckpoints(const Reader& state, const StoredCheckpoint& stored) {
+  Changes removals;
+  for (const Stream& stream : stored.streams) {
+    if (GUARD_AGAINST("library.keeps-mark", HasMark(state, stored.job, stream) &&
+                                                !HolderOf(state, stored.job, stream).empty())) {
+      continue;
+    }
+    removals.push_back(CheckpointTable().Remove(stored.KeyOf(stream)));
+    for (std::string& key : RenamingsTo(state, stored.job, stream)) {
+      removals.push_back(CheckpointTable().Remove(std::move(key)));
+    }
+  }
   return removals;
 }
 
@@ -78,9 +97,10 @@ Renaming::Renaming(StoreCore& core, StoredCheckpoint stored, std::string former_
     : core_(&core), stored_(std::move(stored)), former_name_(std::move(former_name)) {
   const ViewPtr view = core.runtime().main().Last();
   const ViewReader seen(core.declared(), *view);
-  const bool is_renamed = !former_name_.empty() || !ForgetRenamingsTo(seen, stored_).empty();
+  bool is_renamed = !former_name_.empty();
   for (const Stream& stream : stored_.streams) {
     const Checkpoint* own = seen.Find(CheckpointTable(), stored_.KeyOf(stream));
+    is_renamed = is_renamed || !RenamingsTo(seen, stored_.job, stream).empty();
     may_take_back_ = may_take_back_ || IsMarkOfRenaming(own);
     if (!former_name_.empty() && own == nullptr && seen.End(stream) != Checkpoint() &&
         seen.Find(CheckpointTable(), CheckpointKey(former_name_, stream)) == nullptr) {
@@ -112,11 +132,31 @@ Changes Renaming::TakePlace(const Reader& state) const {
   return changes;
 }
 
-void Renaming::TakeFromFormer(const Reader& state, const Stream& stream, Changes& changes) const {
+// The former name may have passed its checkpoint on, for example in a rollback.
+std::string Renaming::PredecessorIn(const Reader& state, const Stream& stream) const {
   const Checkpoint* own = state.Find(CheckpointTable(), stored_.KeyOf(stream));
-  if (!former_name_.empty() && (own == nullptr || (may_take_back_ && IsMarkOfRenaming(own))) &&
-      !HasMark(state, former_name_, stream)) {
-    MoveCheckpoint(state, stream, former_name_, stored_.job, changes);
+  if (former_name_.empty() || (own != nullptr && !(may_take_back_ && IsMarkOfRenaming(own)))) {
+    return "";
+  }
+  const std::string holder = HolderOf(state, former_name_, stream);
+  return holder == stored_.job ? "" : holder;
+}
+
+// Two jobs of one program have the same former name, and the other has come first.
+bool Renaming::IsSibling(const std::string& predecessor, const Stream& stream) const {
+  return predecessor != former_name_ && core_->jobs().IsClaimed(CheckpointKey(predecessor, stream));
+}
+
+bool Renaming::TakesPausedPlace(const Reader& state) const {
+  return std::ranges::any_of(stored_.streams, [&](const Stream& stream) {
+    return IsNamePaused(state, PredecessorIn(state, stream), stream);
+  });
+}
+
+void Renaming::TakeFromFormer(const Reader& state, const Stream& stream, Changes& changes) const {
+  if (const std::string from = PredecessorIn(state, stream);
+      !from.empty() && !IsSibling(from, stream)) {
+    MoveCheckpoint(state, stream, from, stored_.job, changes);
   }
 }
 
@@ -130,7 +170,7 @@ void Renaming::TakeBack(const Reader& state, const Stream& stream, Changes& chan
   if (GUARD_AGAINST("library.pause-outlasts-rollback", IsNamePaused(state, holder, stream))) {
     return;
   }
-  const std::optional<Peers> peers = Peers::Of(core_->runtime().roster());
+  const std::optional<Peers> peers = PeersOf(*core_);
   if (!holder.empty() && peers && peers->HasEnded(WordOfJob(holder), mark->second.at)) {
     MoveCheckpoint(state, stream, holder, stored_.job, changes);
   }
@@ -141,6 +181,11 @@ absl::Status Renaming::CheckHasPlace(const Reader& state) {
   bool is_holder_paused = false;
   for (const Stream& stream : stored_.streams) {
     if (!HasMark(state, stored_.job, stream)) {
+      if (const std::string sibling = PredecessorIn(state, stream); !sibling.empty()) {
+        return absl::FailedPreconditionError("the job " + sibling +
+                                             " has taken the checkpoint of " + former_name_ +
+                                             " already; reset this job to where it shall begin");
+      }
       marks_.erase(stream.id());
       continue;
     }

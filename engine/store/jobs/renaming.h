@@ -22,6 +22,8 @@ class Renaming {
 
   // Returns the changes that move the checkpoints to this job, or none if it has them or must wait.
   Changes TakePlace(const Reader& state) const;
+  // Whether that would take the place of a paused job. No leader would ever do so.
+  bool TakesPausedPlace(const Reader& state) const;
   // Call it before each attempt, with a view for which TakePlace has no changes. Fails with
   // kFailedPrecondition while another name has the job's place.
   absl::Status CheckHasPlace(const Reader& state);
@@ -33,6 +35,10 @@ class Renaming {
     Duration at = {};
   };
 
+  // Returns the name from which the job should take its checkpoint because of its former name, or
+  // an empty text.
+  std::string PredecessorIn(const Reader& state, const Stream& stream) const;
+  bool IsSibling(const std::string& predecessor, const Stream& stream) const;
   void TakeFromFormer(const Reader& state, const Stream& stream, Changes& changes) const;
   void TakeBack(const Reader& state, const Stream& stream, Changes& changes) const;
   void Announce();
@@ -47,7 +53,8 @@ class Renaming {
   Roster::Announcement announcement_;
 };
 
-// Returns the changes that make all former names forget this job. They then need a ResetJob.
-Changes ForgetRenamingsTo(const Reader& state, const StoredCheckpoint& stored);
+// Returns the changes that remove the job's checkpoints. The mark of a former name stays, so that a
+// rollback finds its place. The former names of a job that is gone need a ResetJob.
+Changes RemoveCheckpoints(const Reader& state, const StoredCheckpoint& stored);
 
 }  // namespace engine::inline libhalo

@@ -49,13 +49,28 @@ class JobFinder {
     return absl::OkStatus();
   }
 
-  // A copy of a store has no leases.
+  // A copy of a store has no leases, and neither has a job that was paused from its start. The
+  // checkpoints that a listed job has left in other streams make no further job.
   absl::Status AddJobsWithoutLeases() {
+    std::map<std::string, std::map<StreamId, std::string>> streams_by_name;
     for (const TableRowPtr& row : checkpoints()) {
       const std::optional<std::string> paused = PausedNameIn(row->key);
-      if (paused || !StreamsOfLease(engine_.journal().catalogue(), row->key).empty()) {
-        RETURN_IF_ERROR(Add(paused.value_or(row->key), /*is_led=*/false));
+      const std::string key = paused.value_or(row->key);
+      const std::size_t slash = key.rfind('/');
+      if (const auto streams = StreamsOfLease(engine_.journal().catalogue(), key);
+          streams.size() == 1 && !listed_.contains(key) &&
+          (paused || !IsNameListed(key.substr(0, slash)))) {
+        streams_by_name[key.substr(0, slash)][streams.begin()->second] = key.substr(slash + 1);
+      } else if (paused) {
+        RETURN_IF_ERROR(Add(key, /*is_led=*/false));
       }
+    }
+    for (const auto& [name, streams] : streams_by_name) {
+      std::string lease = name;
+      for (const auto& [id, stream] : streams) {
+        lease += (id == streams.begin()->first ? "/" : ".") + stream;
+      }
+      RETURN_IF_ERROR(Add(lease, /*is_led=*/false));
     }
     return absl::OkStatus();
   }
@@ -67,12 +82,15 @@ class JobFinder {
     return TableImage::In(view_, CheckpointTable()).rows_in_memory();
   }
 
+  bool IsNameListed(const std::string& name) const {
+    return std::ranges::count(jobs_, name, &StoredJob::name) > 0;
+  }
+
   // A job obeys the pause of its former name, so it shows that, and resuming it ends that too.
   void AddPausesOfFormerNames(StoredJob& job) const {
-    const std::string name = job.lease.substr(0, job.lease.rfind('/'));
     for (const TableRowPtr& row : checkpoints()) {
       const std::optional<std::string> paused = PausedNameIn(row->key);
-      if (paused && FindRowIn(checkpoints(), KeyOfRenaming(*paused, name)) != nullptr) {
+      if (paused && FindRowIn(checkpoints(), KeyOfRenaming(*paused, job.name())) != nullptr) {
         job.pause_names.push_back(*paused);
         job.is_paused = true;
       }

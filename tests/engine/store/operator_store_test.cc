@@ -35,7 +35,7 @@ TEST_F(OperatorStoreTest, ASkipIsRefusedIfTheJobHasMovedSinceItWasListed) {
 
   ASSERT_OK_AND_ASSIGN(auto commands, OperatorStore::Open(backend));
   EXPECT_THAT(commands.SkipEvent(listed, listed.places.at(0), Position{2}).status(),
-              StatusIs(StatusCode::kFailedPrecondition, HasSubstr("has handled 3 events")));
+              StatusIs(StatusCode::kFailedPrecondition, HasSubstr("the events up to 3")));
   EXPECT_EQ(store->Read(kAccounts, "a").value(), 3);
 }
 

@@ -54,6 +54,14 @@ TEST_F(RollbackTest, AUniqueIndexWithSinceRefusesNoProcessBeforeTheRetirement) {
   EXPECT_THAT(Put(*Open(), "e", 2), LacksIndex());
 }
 
+TEST_F(RollbackTest, TheIndexOfARetiredProcessEnds) {
+  const auto one = Open({by_limit}, 1);
+  const auto two = Open({}, 2);
+  support::ExpectErrorLogs();
+  ASSERT_OK(Commit(*two, {ChangeOfReleases({.oldest = 2, .candidate = 2, .newest = 2})}));
+  EXPECT_TRUE(Await([&] { return Put(*two, "a", 1).ok(); }));
+}
+
 TEST_F(RollbackTest, ASubscriberThatLacksAnIndexParksNoEvent) {
   const EventLog parked(9, "parked");
   const auto older = Open({parked});
@@ -127,6 +135,32 @@ TEST_F(RenamingTest, AFormerJobFollowsTwoRenamingsAndWaitsForANameThatHasLostThe
   EXPECT_THAT(fees->status(), StatusIs(StatusCode::kFailedPrecondition, HasSubstr("job dues")));
   ExpectHandledBy("dues");
   job.reset();
+  ExpectHandledBy("fees");
+}
+
+TEST_F(RenamingTest, AFormerNameLeadsToTheCheckpointWhereverThatHasGone) {
+  auto job = Start(*older, "fees");
+  ExpectHandledBy("fees");
+  for (const char* name : {"chrages", "charges"}) {
+    job.reset();
+    job = Start(*older, name, "fees");
+    ExpectHandledBy(name);
+  }
+  const auto sibling = Start(*older, "dues", "fees");
+  ASSERT_TRUE(Await([&] { return !sibling->status().ok(); }));
+  EXPECT_THAT(sibling->status(), StatusIs(StatusCode::kFailedPrecondition, HasSubstr("charges")));
+  ExpectHandledBy("charges");
+}
+
+TEST_F(RenamingTest, RemovingTheFormerNameLeavesTheWayBack) {
+  auto job = Start(*older, "fees");
+  ExpectHandledBy("fees");
+  job.reset();
+  job = Start(*older, "charges", "fees");
+  ExpectHandledBy("charges");
+  ASSERT_OK(older->RemoveJob("fees", {kNotes}));
+  job.reset();
+  job = Start(*older, "fees");
   ExpectHandledBy("fees");
 }
 

@@ -8,6 +8,7 @@ from stores import Database, output, run
 from machine import until
 
 MAIL = "mail/bookings.notes"
+POST = "post/bookings.notes"
 ALL = ["count/notes", "expire/by-expiry", MAIL, "sweeper"]
 CHANGES = [["jobs", "pause", "mail"], ["jobs", "resume", "mail"], ["jobs", "skip", "mail", "1"],
            ["jobs", "reset", "mail", "--to=1h", "--yes"],
@@ -77,12 +78,12 @@ class OperatorTest(OfficeCase):
             until(lambda: len(texts(store, "counted")) == 2, "the other jobs work")
             shown = office.show()
             self.assertEqual((shown["sent"], shown["sweeping"]), ("", False))
-            self.assertIn("post/bookings.notes", shown["paused"])
+            self.assertIn(POST, shown["paused"])
             self.assertEqual([(name, job["paused"], "leader" in job)
-                              for name, job in jobs(store).items() if name in (MAIL, "sweeper")],
-                             [(MAIL, True, False), ("sweeper", True, False)])
+                              for name, job in jobs(store).items() if name in (POST, "sweeper")],
+                             [(POST, True, False), ("sweeper", True, False)])
             office.stop()
-            halo(store, "jobs", "resume", "mail")
+            halo(store, "jobs", "resume", "post")
             office = self.office(store, "post")
             until(lambda: office.show()["sent"] == "n2", "the new name goes on")
             self.assertNotIn(MAIL, jobs(store))
@@ -107,11 +108,10 @@ class OperatorTest(OfficeCase):
         store = self.empty_stores()[1]
         self.working(store)
         self.office(store, "post")
-        post = "post/bookings.notes"
         until(lambda: "has taken over" in jobs(store)[MAIL].get("error", ""), "both names run")
         halo(store, "jobs", "pause", "mail")
-        self.assertTrue(jobs(store)[post]["paused"])
-        self.assertEqual(halo(store, "jobs", "resume", "post"), f"resumed {post}\n")
+        self.assertTrue(jobs(store)[POST]["paused"])
+        self.assertEqual(halo(store, "jobs", "resume", "post"), f"resumed {POST}\n")
         self.assertFalse(any(job["paused"] for job in jobs(store).values()))
 
     def test_a_paused_job_is_not_removed(self):
@@ -135,6 +135,7 @@ class OperatorTest(OfficeCase):
             for code, cause, *words in [
                     (2, "bookings or notes", "skip", "mail", 1),
                     (1, "event 2 is not waiting next", "skip", "mail", 2, "--stream=bookings"),
+                    (1, "is event 1 of bookings", "skip", "mail", 2, "--stream=notes"),
                     (1, "no place in a stream", "skip", "sweeper", 1),
                     (1, "no place in a stream", "reset", "expire", "--to=1h", "--yes"),
                     (1, "has no job mial", "pause", "mial"),
