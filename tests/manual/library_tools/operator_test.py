@@ -56,7 +56,7 @@ class OperatorTest(OfficeCase):
         until(lambda: not any("leader" in job for job in jobs(store).values()), "nobody leads")
         for office in first, second:
             until(lambda: office.show()["paused"] == " ".join(ALL), "the health shows the pauses")
-            self.assertFalse(office.show()["sweeping"])
+            until(lambda: not office.show()["sweeping"], "a process that saw it late ends its term")
         self.assertEqual(first.show()["sent"] + second.show()["sent"], "n1")
         self.assertEqual((texts(store, "counted"), texts(store, "bookings")), (["1"], ["held"]))
         self.assertRegex(halo(store, "jobs"), f"\n{MAIL} +yes +2")
