@@ -95,8 +95,12 @@ class ReleasedProgramTest : public EmbeddingTest {
           HasDump(folder) ? Restore(folder + "/dump.sql", *cluster_) : PathOf(folder + "/data");
       checks.push_back(std::async(std::launch::async, [this, folder, store, &lasting] {
         const released::JournalRows old_rows = released::ReadJournalRows(store, lasting);
-        EXPECT_EQ(Shell(check_ + "\"$1\" " + folder, store),
-                  Shell("cat \"$1/expected.txt\"", folder))
+        // The changelog of 0.8.0 names this one change.
+        EXPECT_EQ(
+            Shell(check_ + "\"$1\" " + folder, store),
+            Shell("sed '/^a put without the recorded index/s/FAILED_PRECONDITION/UNAVAILABLE/' "
+                  "\"$1/expected.txt\"",
+                  folder))
             << folder;
         released::ExpectOnlyAddedRows(old_rows, store);
       }));

@@ -90,8 +90,8 @@ TEST_F(MigratorsTest, OneThatIsKilledMidwayLeavesNothingAndTheNextOneDoesAll) {
   EXPECT_EQ(exit.code, 0) << last->Stderr();
   EXPECT_EQ(
       last->Stdout(),
-      "applied 0010_next.sql\nthe store is in the schema \"public\"\ndatabase schema at v10\n");
-  EXPECT_EQ(Value("select count(*) from halo_schema_migrations"), "10");
+      "applied 0011_next.sql\nthe store is in the schema \"public\"\ndatabase schema at v11\n");
+  EXPECT_EQ(Value("select count(*) from halo_schema_migrations"), "11");
 }
 
 TEST_F(MigratorsTest, OfManyAtOnceOneDoesTheWorkThoughOthersAreKilled) {
@@ -105,12 +105,12 @@ TEST_F(MigratorsTest, OfManyAtOnceOneDoesTheWorkThoughOthersAreKilled) {
   for (std::size_t i = 0; i < runners.size(); ++i) {
     ASSERT_OK_AND_ASSIGN(const auto exit, runners[i]->Wait(Soon()));
     EXPECT_TRUE(exit.code == 0 || exit.signal == SIGKILL) << runners[i]->Stderr();
-    applied += runners[i]->Stdout().find("0010_next.sql") != std::string::npos ? 1 : 0;
+    applied += runners[i]->Stdout().find("0011_next.sql") != std::string::npos ? 1 : 0;
   }
   EXPECT_LE(applied, 1);
   EXPECT_EQ(Value("select string_agg(version::text, ',' order by version)"
                   " from halo_schema_migrations"),
-            "1,2,3,4,5,6,7,8,9,10");
+            "1,2,3,4,5,6,7,8,9,10,11");
   ASSERT_OK_AND_ASSIGN(const auto exit, Migrate(kNext)->Wait(Soon()));
   EXPECT_EQ(exit.code, 0);
 }
