@@ -131,10 +131,12 @@ benchmarks += executable('import_bench', files('import.cc', 'targets/table.cc'),
 
 on_disk_worker = executable('on_disk_worker', files('on_disk/worker.cc'),
   dependencies: on_disk_dep, override_options: quick_to_compile)
+on_disk_shapes_worker = executable('on_disk_shapes_worker', files('on_disk/shapes_worker.cc'),
+  dependencies: on_disk_dep, override_options: quick_to_compile)
 on_disk_bench = executable('on_disk_bench',
   files('on_disk/main.cc', 'peers/connection.cc', 'targets/table.cc'),
-  cpp_args: '-DHALO_ON_DISK_WORKER="@0@"'.format(meson.current_build_dir() / 'on_disk_worker'),
+  cpp_args: '-DHALO_BENCH_FOLDER="@0@"'.format(meson.current_build_dir()),
   dependencies: [postgres_support_dep, on_disk_dep], override_options: quick_to_compile)
 if rocksdb_dep.found()
-  benchmarks += [on_disk_worker, on_disk_bench]
+  benchmarks += [on_disk_worker, on_disk_shapes_worker, on_disk_bench]
 endif

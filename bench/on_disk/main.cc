@@ -9,6 +9,7 @@
 #include <absl/strings/numbers.h>
 
 #include "bench/on_disk/journal_filler.h"
+#include "bench/on_disk/shapes.h"
 #include "bench/support/figures.h"
 #include "bench/support/or_die.h"
 #include "bench/targets/table.h"
@@ -19,20 +20,53 @@ namespace {
 
 constexpr char kOnDiskUsage[] = R"(usage: ./dev bench on-disk [--only PART] [FLAG...]
 
-  --only near    compare replays, starts, reads and writes; a key's events lie close together
-  --only far     compare only the replay of a journal in which a key's events lie far apart
-  --only growth  compare a replay on disk with one of a tenth of the events, and none in memory
-  --events N     fill the journal with N events (10,000,000)
-  --cgroup DIR   run the processes of the part growth in that control group, to limit their memory
-  --rounds N     take the medians of N rounds (3)
+  --only near     compare replays, starts, reads and writes; a key's events lie close together
+  --only far      compare only the replay of a journal in which a key's events lie far apart
+  --only growth   compare a replay on disk with one of a tenth of the events, and none in memory
+  --events N      fill the journal of those three parts with N events (10,000,000)
+  --cgroup DIR    run the processes of the part growth in that control group, to limit their memory
 
-By default it runs near and far. It exits with 1 if a median misses its must.
+  --only shapes   measure the memory and time of live writes and of a replay, for each shape of data
+  --only SHAPE    do so for one of 200b, 2kb, 20kb, words, apart and models
+  --only queue    work off a queue, in memory and on disk
+  --only timers   let timers expire, in memory and on disk
+  --only failing  fire timers behind rows that fail, in memory and on disk
+  --rows N        give these parts N rows, instead of their own numbers
+  --memory MIB    give their tables that budget (256)
+
+  --rounds N      take the medians of N rounds (3)
+
+By default it runs all parts but growth. It exits with 1 if a median misses its must.
 )";
 
 constexpr std::uint64_t kNearGap = 100;
 
 using Figures = std::map<std::string, double>;
 using Steps = std::vector<std::string>;
+
+struct DiskFlags {
+  bool Has(std::string_view part) const { return only.empty() || only == part; }
+  std::uint64_t RowsOr(std::uint64_t usual) const { return rows == 0 ? usual : rows; }
+
+  std::string only;
+  std::string cgroup;
+  std::uint64_t events = 10'000'000;
+  std::uint64_t rows = 0;
+  std::uint64_t memory_mib = 256;
+  int rounds = 3;
+};
+
+Figures FiguresOfWorker(const Steps& command) {
+  const support::Finished done =
+      OrDie(support::RunProcess({.argv = command}, engine::Deadline::Infinite()));
+  OrDie(done.exit.code == 0 ? absl::OkStatus() : absl::InternalError(done.err));
+  Figures figures;
+  std::istringstream lines(done.out);
+  for (std::string name; lines >> name;) {
+    lines >> figures[name];
+  }
+  return figures;
+}
 
 // A journal, and the cache of the processes that have its table on disk.
 class DiskLedger {
@@ -59,20 +93,13 @@ class DiskLedger {
   std::string Cache() const { return directory_->path() + "/cache"; }
 
   Figures Run(const std::string& cache, const Steps& steps) const {
-    support::ProcessOptions worker{.argv = {HALO_ON_DISK_WORKER, url_, cache}};
-    worker.argv.insert(worker.argv.end(), steps.begin(), steps.end());
+    Steps command = {HALO_BENCH_FOLDER "/on_disk_worker", url_, cache};
+    command.insert(command.end(), steps.begin(), steps.end());
     if (!cgroup_.empty()) {
-      worker.argv.insert(worker.argv.begin(),
-                         {"sh", "-c", R"(echo $$ >"$0/cgroup.procs" && exec "$@")", cgroup_});
+      command.insert(command.begin(),
+                     {"sh", "-c", R"(echo $$ >"$0/cgroup.procs" && exec "$@")", cgroup_});
     }
-    const support::Finished done = OrDie(support::RunProcess(worker, engine::Deadline::Infinite()));
-    OrDie(done.exit.code == 0 ? absl::OkStatus() : absl::InternalError(done.err));
-    Figures figures;
-    std::istringstream lines(done.out);
-    for (std::string name; lines >> name;) {
-      lines >> figures[name];
-    }
-    return figures;
+    return FiguresOfWorker(command);
   }
 
   const std::string url_;
@@ -196,35 +223,125 @@ void CompareWithATenth(std::uint64_t keys, const std::string& cgroup, DiskRows& 
   AddRestarts(ledger, keys, rows);
 }
 
-int RunOnDisk(const std::vector<std::string>& words) {
-  std::string only;
-  std::string cgroup;
-  std::uint64_t events = 10'000'000;
-  int rounds = 3;
+// A journal for one part of shapes_worker.cc. Each run begins with an empty cache.
+class JournalOfTexts {
+ public:
+  JournalOfTexts(std::string_view part, const DiskFlags& flags)
+      : part_(part), memory_mib_(flags.memory_mib) {}
+
+  Figures Run(bool is_on_disk, std::uint64_t rows, const std::string& step = "write") const {
+    const auto cache = OrDie(support::PrivateDirectory::Make());
+    return FiguresOfWorker({HALO_BENCH_FOLDER "/on_disk_shapes_worker", url_,
+                            is_on_disk ? cache->path() : "", std::to_string(memory_mib_), part_,
+                            std::to_string(rows), step});
+  }
+
+ private:
+  const std::string part_;
+  const std::uint64_t memory_mib_;
+  const std::string url_ = OrDie(support::SharedCluster().CreateDatabase("texts"));
+};
+
+// The empty program declares the same tables, and writes one row.
+void AddMemory(const std::string& work, const Figures& run, const DiskFlags& flags,
+               DiskRows& rows) {
+  static const double empty = JournalOfTexts("models", flags).Run(true, 1).at("megabytes");
+  rows.Add({work + ", peak MiB beyond the empty program", "the budget", Measure::kCount, 1.25, 1},
+           run.at("megabytes") - empty, static_cast<double>(flags.memory_mib));
+}
+
+void MeasureShape(const DataShape& shape, const DiskFlags& flags, DiskRows& rows) {
+  const std::string name(shape.name);
+  const std::uint64_t count = flags.RowsOr(shape.rows);
+  const JournalOfTexts journal(name, flags);
+  const Figures writes = journal.Run(true, count);
+  const Figures replay = journal.Run(true, count, "replay");
+  AddMemory(name + ": live writes", writes, flags, rows);
+  AddMemory(name + ": a replay", replay, flags, rows);
+  rows.Add({name + ": processor time of live writes", "their replay", Measure::kTime},
+           writes.at("processor"), replay.at("processor"));
+  rows.Add({name + ": processor time of a replay", "in memory", Measure::kTime},
+           replay.at("processor"), journal.Run(false, count, "replay").at("processor"));
+}
+
+void MeasureWaitingRows(const std::string& part, bool is_on_disk, const DiskFlags& flags,
+                        DiskRows& rows) {
+  using enum Measure;
+  const std::string name = part + (is_on_disk ? " on disk" : " in memory");
+  // The timers end between two flushes, where a layer hides many of them.
+  const std::uint64_t usual = part == "queue" ? 100'000 : part == "timers" ? 120'000 : 50'000;
+  const Figures run = JournalOfTexts(part, flags).Run(is_on_disk, flags.RowsOr(usual));
+  if (part == "failing") {
+    rows.Add({name + ": a good timer when the job starts", "1 s", kTime, 1}, run.at("first"), 1e6);
+    rows.Add({name + ": the slowest later good timer", "1 s", kTime, 1}, run.at("later"), 1e6);
+  } else {
+    rows.Add({name + ": processor time of a later write", "at first", kTime, 2, 1.2},
+             run.at("later"), run.at("first"));
+  }
+  if (part != "queue") {
+    rows.Add({name + ": the retry of a row", "its pause", kTime, 2, 1.2}, run.at("retry"), 0.5e6);
+  }
+  if (is_on_disk) {
+    AddMemory(name, run, flags, rows);
+  }
+}
+
+void MeasureTexts(const DiskFlags& flags, DiskRows& rows) {
+  for (const DataShape& shape : kDataShapes) {
+    if (flags.Has("shapes") || flags.Has(shape.name)) {
+      MeasureShape(shape, flags, rows);
+    }
+  }
+  for (const char* part : {"queue", "timers", "failing"}) {
+    if (flags.Has(part)) {
+      MeasureWaitingRows(part, /*is_on_disk=*/false, flags, rows);
+      MeasureWaitingRows(part, /*is_on_disk=*/true, flags, rows);
+    }
+  }
+}
+
+bool ParseDiskFlags(const std::vector<std::string>& words, DiskFlags& flags) {
   bool is_valid = words.size() % 2 == 0;
   for (std::size_t i = 0; is_valid && i < words.size(); i += 2) {
     const std::string& value = words[i + 1];
-    only = words[i] == "--only" ? value : only;
-    cgroup = words[i] == "--cgroup" ? value : cgroup;
-    is_valid = words[i] == "--cgroup" ||
-               (words[i] == "--only" && (value == "near" || value == "far" || value == "growth")) ||
-               (words[i] == "--events" && absl::SimpleAtoi(value, &events) && events >= 1000) ||
-               (words[i] == "--rounds" && absl::SimpleAtoi(value, &rounds) && rounds > 0);
+    const auto is_number = [&](const char* flag, auto& number, int least) {
+      return words[i] == flag && absl::SimpleAtoi(value, &number) &&
+             std::cmp_greater_equal(number, least);
+    };
+    flags.only = words[i] == "--only" ? value : flags.only;
+    flags.cgroup = words[i] == "--cgroup" ? value : flags.cgroup;
+    is_valid = words[i] == "--cgroup" || words[i] == "--only" ||
+               is_number("--events", flags.events, 1000) || is_number("--rows", flags.rows, 1) ||
+               is_number("--memory", flags.memory_mib, 1) || is_number("--rounds", flags.rounds, 1);
   }
-  if (!is_valid) {
+  return is_valid;
+}
+
+void MeasureParts(const DiskFlags& flags, DiskRows& rows) {
+  const std::uint64_t keys = flags.events / kEventsOfTransfer;
+  if (flags.Has("near")) {
+    CompareNearEvents(keys, flags.rounds, rows);
+  }
+  if (flags.Has("far")) {
+    CompareFarEvents(keys, flags.rounds, rows);
+  }
+  if (flags.only == "growth") {
+    CompareWithATenth(keys, flags.cgroup, rows);
+  }
+  for (int round = 0; round < flags.rounds; ++round) {
+    MeasureTexts(flags, rows);
+  }
+}
+
+int RunOnDisk(const std::vector<std::string>& words) {
+  DiskFlags flags;
+  DiskRows rows;
+  if (ParseDiskFlags(words, flags)) {
+    MeasureParts(flags, rows);
+  }
+  if (rows.rows().empty()) {
     std::cerr << kOnDiskUsage;
     return 2;
-  }
-  const std::uint64_t keys = events / kEventsOfTransfer;
-  DiskRows rows;
-  if (only.empty() || only == "near") {
-    CompareNearEvents(keys, rounds, rows);
-  }
-  if (only.empty() || only == "far") {
-    CompareFarEvents(keys, rounds, rows);
-  }
-  if (only == "growth") {
-    CompareWithATenth(keys, cgroup, rows);
   }
   std::cout << TableOf(rows.rows());
   return std::ranges::any_of(rows.rows(), MissesMust) ? 1 : 0;

@@ -10,12 +10,10 @@
 
 #include <algorithm>
 #include <cstdlib>
-#include <iostream>
 #include <random>
 
-#include <sys/resource.h>
-
 #include "bench/on_disk/transfers.h"
+#include "bench/on_disk/usage.h"
 #include "bench/support/figures.h"
 #include "bench/support/or_die.h"
 #include "engine/base/thread.h"
@@ -26,25 +24,6 @@ namespace {
 
 constexpr int kWritingThreads = 64;
 constexpr engine::Duration kWritingTime = std::chrono::seconds(2);
-
-double MicrosNow() {
-  return std::chrono::duration<double, std::micro>(engine::SystemClock().SinceBoot()).count();
-}
-
-void PrintFigure(std::string_view name, double figure) {
-  std::cout << name << " " << figure << "\n" << std::flush;
-}
-
-void PrintUsageOfProcess() {
-  rusage usage = {};
-  getrusage(RUSAGE_SELF, &usage);
-  const auto micros = [](timeval time) {
-    return static_cast<double>(time.tv_sec * 1'000'000 + time.tv_usec);
-  };
-  PrintFigure("processor", micros(usage.ru_utime) + micros(usage.ru_stime));
-  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-union-access): the C library declares it so.
-  PrintFigure("megabytes", static_cast<double>(usage.ru_maxrss) / 1024);
-}
 
 void Require(bool is_right) {
   OrDie(is_right ? absl::OkStatus() : absl::InternalError("an answer is wrong"));
