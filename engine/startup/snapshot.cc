@@ -81,7 +81,9 @@ struct Standing {
 
   StreamCursor saved;
   Kind kind = Kind::kAgrees;
-  std::optional<Digest> stored = {};  // Of the store's row at that position.
+  // It is that of the store's row at that position. With an optional, g++ 12 warns in a release.
+  Digest stored = Digest::kEmpty;
+  bool has_stored = false;
 };
 
 absl::Status Disagreement(const Standing& standing) {
@@ -121,7 +123,7 @@ absl::StatusOr<Standing> StandingAtDamage(Journal& journal, const StreamCursor& 
     return Standing{saved, kDiffers};
   }
   const Digest stored = rows->front().digest;
-  return Standing{saved, stored == saved.digest ? kAgrees : kDiffers, stored};
+  return Standing{saved, stored == saved.digest ? kAgrees : kDiffers, stored, /*has_stored=*/true};
 }
 
 absl::StatusOr<Standing> StandingOf(Journal& journal, const StreamCursor& saved,
@@ -152,7 +154,7 @@ absl::StatusOr<Standing> StandingOf(Journal& journal, const StreamCursor& saved,
     stored = row->digest;
   }
   if (!GUARD("snapshot.agrees", stored == saved.digest)) {
-    return Standing{saved, kDiffers, stored};
+    return Standing{saved, kDiffers, stored, /*has_stored=*/true};
   }
   return Standing{saved, saved.position < tail->floor.position ? kCompacted : kAgrees};
 }
@@ -408,7 +410,9 @@ absl::StatusOr<std::optional<RestoredSnapshot>> SnapshotDirectory::Restore(
         if (standing.IsLost() && reported.insert(standing.saved.stream).second) {
           follower.CountHistoryChange();
           ReportHistoryChange(NameInCatalogue(journal.catalogue(), standing.saved.stream),
-                              standing.saved, standing.stored, {name});
+                              standing.saved,
+                              standing.has_stored ? std::optional(standing.stored) : std::nullopt,
+                              {name});
         }
       }
       Keep(name, candidate);
