@@ -23,6 +23,9 @@ struct CommitContext {
   CommandQueue queue;
   CommitEstimate estimate = {};
   PlacingPolicy policy = {};
+  Duration last_judging = {};  // It has taken this long to judge the last batch.
+  // A guess has missed although nobody else had written, and no batch has been quick since.
+  bool has_guess_expired = false;
 
   mutable Mutex mutex = {};
   absl::Status audit_damage ABSL_GUARDED_BY(mutex) = absl::OkStatus();

@@ -38,6 +38,14 @@ bool MayGuess(CommitContext& context, const LockedState& expected, const View& v
          GUARD("committer.expected-view", lacks_last || CheckTails(view, expected).ok());
 }
 
+// A batch that takes most of a guess's lifetime would be judged and sent twice in vain.
+bool AreBatchesTooSlow(CommitContext& context, const OptimisticTransaction& transaction) {
+  const Timestamp began = transaction.expected().clock.value_or(transaction.expected().now);
+  const std::chrono::microseconds lifetime(transaction.expires().micros - began.micros);
+  context.has_guess_expired = context.has_guess_expired && context.last_judging >= lifetime / 2;
+  return context.has_guess_expired;
+}
+
 void SendGuessed(CommitContext& context, OptimisticTransaction& transaction, Batch batch,
                  Duration began, Leftovers& left) {
   Question assumed{.after = context.follower.cursors()};
@@ -48,6 +56,7 @@ void SendGuessed(CommitContext& context, OptimisticTransaction& transaction, Bat
                            [&] { FinishLeftovers(context, left); });
   FinishLeftovers(context, left);
   if (outcome.kind == CommitOutcome::Kind::kFailed) {
+    context.has_guess_expired = found && found->last_tx == transaction.expected().last_tx;
     return EndMissed(context, batch, assumed, found);
   }
   EndHeldAnswers(context, batch, outcome);
@@ -90,7 +99,8 @@ WayResult CommitGuessed(CommitContext& context, Pin pin, Leftovers& left) {
   }
   const auto transaction = context.journal.BeginOptimistic();
   const ViewPtr view = context.follower.ViewForWriters();
-  if (!transaction || !MayGuess(context, transaction->expected(), *view, left.last.get())) {
+  if (!transaction || AreBatchesTooSlow(context, *transaction) ||
+      !MayGuess(context, transaction->expected(), *view, left.last.get())) {
     context.queue.PutBack(std::move(commands));
     return {AnswerLast(context, left) ? WayResult::Kind::kDone : WayResult::Kind::kCannotGuessNow,
             pin};

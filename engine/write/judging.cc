@@ -80,6 +80,7 @@ void JudgeAll(CommitContext& context, CommandQueue::Commands& commands, const Vi
   for (; !later.empty(); later.pop_back()) {
     commands.push_front(std::move(later.back()));
   }
+  context.last_judging = context.options.clock->SinceBoot() - began;
   MutexLock lock(context.mutex);
   context.counters.commands += seen.commands + shared;
   context.counters.deferred += seen.deferred - shared;
