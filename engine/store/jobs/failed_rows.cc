@@ -10,7 +10,8 @@ void FailedRows::Note(const DueRow& row, absl::Status why, const JobOptions& opt
   Failure& failure = entry->second;
   failure.pause_end = Deadline::After(failure.pace.PauseAfter(why, options));
   failure.why = std::move(why);
-  by_pause_.insert(entry);
+  failure.is_repeated = !is_new;
+  QueueOf(entry).insert(entry);
   hopeless_ += failure.pace.should_hand_over() ? 1 : 0;
 }
 
@@ -21,7 +22,7 @@ void FailedRows::Forget(const DueRow& row) {
 }
 
 void FailedRows::Unlist(Rows::iterator row) {
-  by_pause_.erase(row);
+  QueueOf(row).erase(row);
   hopeless_ -= row->second.pace.should_hand_over() ? 1 : 0;
 }
 
@@ -54,17 +55,27 @@ void FailedRows::EndScan() {
 std::vector<DueRow> FailedRows::Ready(std::size_t limit) const {
   std::vector<DueRow> ready;
   const Deadline now = Deadline::After({});
-  for (const auto row : by_pause_) {
-    if (ready.size() == limit || now < row->second.pause_end) {
-      break;
+  const auto take = [&](const Queue& queue, Queue::iterator& next) {
+    if (ready.size() == limit || next == queue.end() || now < (*next)->second.pause_end) {
+      return false;
     }
-    ready.push_back(row->first);
+    ready.push_back((*next++)->first);
+    return true;
+  };
+  auto once = failed_once_.begin();
+  auto repeated = repeated_.begin();
+  for (bool goes_on = true; goes_on;) {
+    goes_on = take(failed_once_, once);
+    goes_on = take(repeated_, repeated) || goes_on;
   }
   return ready;
 }
 
 Deadline FailedRows::first_pause_end() const {
-  return by_pause_.empty() ? Deadline::Infinite() : (*by_pause_.begin())->second.pause_end;
+  const auto end_of = [](const Queue& queue) {
+    return queue.empty() ? Deadline::Infinite() : (*queue.begin())->second.pause_end;
+  };
+  return end_of(failed_once_).EarlierOf(end_of(repeated_));
 }
 
 absl::Status FailedRows::status() const {

@@ -33,7 +33,8 @@ class FailedRows {
   bool Meet(std::string_view time, std::string_view key);
   void EndScan();
 
-  // Returns up to `limit` rows whose pauses have ended, the longest waiting first.
+  // Returns up to `limit` rows whose pauses have ended, the longest waiting first. Rows that have
+  // failed once take turns with the others, so that many hopeless rows cannot delay them.
   std::vector<DueRow> Ready(std::size_t limit) const;
   Deadline first_pause_end() const;
 
@@ -47,6 +48,7 @@ class FailedRows {
   struct Failure {
     absl::Status why;
     JobPace pace;
+    bool is_repeated = false;
     Deadline pause_end = Deadline::After({});
   };
   using Rows = std::map<DueRow, Failure>;
@@ -56,12 +58,16 @@ class FailedRows {
     }
   };
 
-  // Takes the row out of `by_pause_` and `hopeless_`.
+  using Queue = std::set<Rows::iterator, ByPause>;
+
+  Queue& QueueOf(Rows::iterator row) { return row->second.is_repeated ? repeated_ : failed_once_; }
+  // Takes the row out of its queue and `hopeless_`.
   void Unlist(Rows::iterator row);
   Rows::iterator Erase(Rows::iterator row);
 
   Rows rows_;
-  std::set<Rows::iterator, ByPause> by_pause_;
+  Queue failed_once_;
+  Queue repeated_;
   std::size_t hopeless_ = 0;
   Rows::iterator next_ = rows_.end();  // The scan has not met this one yet.
 };

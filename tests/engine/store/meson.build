@@ -9,7 +9,7 @@ read_models_cases += files('flat_test.cc', 'merged_test.cc', 'past_test.cc', 're
   'write_order_test.cc')
 read_models_cases += files('due_rows_test.cc', 'erase_test.cc', 'history_pages_test.cc',
   'importer_test.cc', 'job_start_test.cc', 'lost_writes_test.cc', 'metadata_log_test.cc',
-  'testing_test.cc', 'damaged_rows_test.cc', 'erasures_test.cc')
+  'testing_test.cc', 'damaged_rows_test.cc', 'erasures_test.cc', 'failed_rows_test.cc')
 releases_cases = files('peers_test.cc', 'releases_test.cc', 'rollback_test.cc',
   'operator_store_test.cc')
 
