@@ -1,7 +1,11 @@
 #include "engine/rocksdb/shared_rocksdb.h"
 
+#include <atomic>
+#include <cstdio>
 #include <cstdlib>
 #include <vector>
+
+#include <unistd.h>
 
 #include "engine/base/status_macros.h"
 #include "engine/rocksdb/rocksdb_env.h"
@@ -24,8 +28,12 @@ struct OpenDatabases {
     return *all;
   }
 
+  // A forked child lacks the threads that closing would wait for, and the files are its parent's.
   static void CloseAtExit() {
     OpenDatabases& all = Get();
+    if (all.process != getpid()) {
+      return;
+    }
     const MutexLock lock(all.mutex);
     all.is_exiting = true;
     for (const std::weak_ptr<SharedRocksDb>& database : all.databases) {
@@ -35,6 +43,24 @@ struct OpenDatabases {
     }
   }
 
+  // RocksDB's own static objects wait for such a thread too, so that child must not reach them.
+  static void EndChildAtExit(int status, void* /*argument*/) {
+    if (Get().process != getpid() && Get().still_open > 0) {
+      static_cast<void>(std::fflush(nullptr));
+      _exit(status);
+    }
+  }
+
+  static int RegisterAtExit() {
+#ifdef __GLIBC__
+    on_exit(EndChildAtExit, nullptr);
+#endif
+    return std::atexit(CloseAtExit);
+  }
+
+  // A child reads these two without the mutex, which another thread may have held at the fork.
+  std::atomic<pid_t> process = 0;  // It has opened the databases.
+  std::atomic<int> still_open = 0;
   Mutex mutex;
   std::vector<std::weak_ptr<SharedRocksDb>> databases ABSL_GUARDED_BY(mutex);
   bool is_exiting ABSL_GUARDED_BY(mutex) = false;
@@ -49,13 +75,17 @@ absl::StatusOr<std::shared_ptr<SharedRocksDb>> SharedRocksDb::Open(
   if (all.is_exiting) {
     return DiskFaultError(DiskFault::kOutage, "the process is exiting");
   }
+  if (all.process.exchange(getpid()) != getpid()) {
+    all.databases.clear();
+  }
   std::unique_ptr<rocksdb::Env> env = NewRocksDbEnv();
   rocksdb::Options options = RocksDbOptions(std::move(cache));
   options.env = env.get();
   rocksdb::DB* db = nullptr;
   RETURN_IF_ERROR(FromRocksDb(rocksdb::DB::Open(options, folder, &db)));
   // RocksDB has made its static objects by now, so this runs before they are destroyed.
-  [[maybe_unused]] static const int registered = std::atexit(OpenDatabases::CloseAtExit);
+  [[maybe_unused]] static const int registered = OpenDatabases::RegisterAtExit();
+  ++all.still_open;
   auto shared = std::make_shared<SharedRocksDb>();
   const MutexLock own_lock(shared->mutex_);
   shared->env_ = std::move(env);
@@ -124,6 +154,10 @@ void SharedRocksDb::Close() {
   }
   for (const rocksdb::Snapshot* snapshot : left) {
     db->ReleaseSnapshot(snapshot);
+  }
+  if (db != nullptr) {
+    db.reset();
+    --OpenDatabases::Get().still_open;
   }
 }
 

@@ -1,10 +1,12 @@
-// usage: disk_program STORE CACHE RECORD
+// usage: disk_program STORE CACHE RECORD [fork]
 //
 // Opens the tickets on disk, and hangs before it folds that many records. Otherwise it prints what
 // it has, and writes one more pair. It closes the store only after `main`, too late for a flush.
+// With `fork`, it first waits for a child that calls exit, as one does whose exec has failed.
 
 #include <iostream>
 
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "engine/on_disk.h"
@@ -14,9 +16,20 @@ namespace {
 
 std::unique_ptr<engine::Store> store;
 
+bool HasChildThatExits() {
+  const pid_t child = fork();
+  if (child == 0) {
+    alarm(20);
+    static auto* volatile const kept = store.release();  // It is the parent's.
+    std::exit(kept == nullptr ? 1 : 7);  // NOLINT(concurrency-mt-unsafe): it has one thread.
+  }
+  int status = 0;
+  return waitpid(child, &status, 0) == child && WIFEXITED(status) && WEXITSTATUS(status) == 7;
+}
+
 }  // namespace
 
-int main(int /*argc*/, char** argv) {
+int main(int argc, char** argv) {
   const engine::Tickets tickets;
   static int folds = 0;
   const auto evolve = [hanging = std::stoi(argv[3])](engine::Ticket ticket,
@@ -34,6 +47,9 @@ int main(int /*argc*/, char** argv) {
                           {.snapshot_dir = argv[2],
                            .on_disk = engine::OnDisk({table, tickets.log}, {.memory = 1 << 20})})
           .value();
+  if (argc > 4 && !HasChildThatExits()) {
+    return 2;
+  }
   std::string next_key;
   const absl::Status read = store->Read([&](const engine::Reader& state) {
     next_key = std::to_string(state.CountPrefix(table, ""));

@@ -132,6 +132,19 @@ TEST_F(RocksDbTest, AWorkerThatIsForkedAfterAStoreWasClosedFlushesAndCompacts) {
   EXPECT_TRUE(support::PassesInForkedWorker(use_and_close));
 }
 
+TEST_F(RocksDbTest, AChildThatIsForkedWhileAStoreIsOpenCanExit) {
+  if (!support::kCanForkWorkers) {
+    GTEST_SKIP() << "the thread sanitizer cannot follow a forked worker";
+  }
+  // The replay flushes, which starts RocksDB's threads.
+  ASSERT_OK(Fill(*OpenInMemory(tickets), tickets, 500));
+  ASSERT_OK_AND_ASSIGN(const support::Finished done,
+                       support::RunProcess({.argv = {HALO_DISK_PROGRAM, url, cache, "-1", "fork"}},
+                                           support::Soon()));
+  EXPECT_EQ(done.exit.code, 0) << done.err;
+  EXPECT_THAT(done.out, testing::StartsWith("500 tickets"));
+}
+
 TEST_F(RocksDbTest, AKilledProcessGoesOnFromItsLastFlushAndMayCloseAfterMain) {
   constexpr int kPairs = 1500;
   {
