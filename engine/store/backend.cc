@@ -19,8 +19,6 @@
 namespace engine::inline libhalo {
 namespace {
 
-constexpr std::string_view kInMemory = ":memory:";
-
 // Streams cannot be removed, so a wrong address must not add ours to another program's store.
 absl::Status CheckSameProgram(const Catalogue& stored, const Catalogue& wanted) {
   const auto is_shared = [&stored](const StreamSpec& spec) {

@@ -8,6 +8,8 @@
 
 namespace engine::inline libhalo {
 
+inline constexpr std::string_view kInMemory = ":memory:";
+
 // Gives a store in this process the machine's clock, unless it has one. OpenBackendAt needs that.
 StoreOptions WithClockOf(const std::string& where, StoreOptions options);
 

@@ -13,6 +13,7 @@
 #include "engine/store/internals.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/padding.h"
+#include "engine/tables/disk/disk_tables.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -57,6 +58,17 @@ Retentions NamedRetentions(const std::vector<Stream>& streams) {
   return named;
 }
 
+// A store in memory never comes back, so it must neither use nor leave a file of a snapshot_dir.
+void KeepNoFiles(StoreOptions& options) {
+  if (options.on_disk != nullptr) {
+    const auto tables = std::make_shared<DiskTables>(*options.on_disk);
+    tables->directory = DirectoryOfFolders(options);
+    tables->has_temporary_folders = true;
+    options.on_disk = tables;
+  }
+  options.snapshot_dir.clear();
+}
+
 std::string ProcessName() {
   std::array<char, 256> host = {};
   gethostname(host.data(), host.size() - 1);
@@ -68,7 +80,12 @@ std::string ProcessName() {
 absl::StatusOr<std::unique_ptr<Store>> Store::Open(const std::string& where,
                                                    std::vector<Stream> streams,
                                                    const StoreOptions& options) {
-  const StoreOptions with_clock = WithClockOf(where, options);
+  StoreOptions with_clock = WithClockOf(where, options);
+  if (where == kInMemory && !options.snapshot_dir.empty()) {
+    // A test should still learn that a table lacks the codec which a snapshot needs.
+    RETURN_IF_ERROR(DeclareWithOwnTables(streams, options).status());
+    KeepNoFiles(with_clock);
+  }
   const auto open = [&](const Catalogue& catalogue) {
     return OpenBackendAt(where, catalogue, with_clock);
   };

@@ -74,6 +74,8 @@ RuntimeSetup StoreCore::MakeSetup() {
     const Stream& stream = table->stream;
     if (table->disk == nullptr) {
       setup.main.push_back(std::make_unique<TableProjection>(TableImage(table, build)));
+    } else if (table->disk->has_temporary_folders) {
+      setup.main.push_back(MakeTemporaryProjection(table, DirectoryOfFolders(options_)));
     } else {
       setup.main.push_back(MakeDiskProjection(
           table, build,

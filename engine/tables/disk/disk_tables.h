@@ -18,9 +18,10 @@ struct DiskTables {
   // It makes a store in an empty folder.
   std::function<absl::StatusOr<std::unique_ptr<DiskStore>>(const std::string& folder)> open;
   std::function<std::size_t()> cached_bytes;
+  std::string directory = {};  // It replaces StoreOptions::snapshot_dir.
+  bool has_temporary_folders = false;
 
   // Only tests change the rest.
-  std::string directory = {};            // It replaces StoreOptions::snapshot_dir.
   std::uint64_t layer_records = 50'000;  // This bounds what a start after a crash replays.
   std::size_t fence_gap = 1024;
 };
