@@ -65,15 +65,27 @@ rocksdb::Status AddToWriteBatch(const DiskChange& change, rocksdb::WriteBatch& b
                                                   : batch.SingleDelete(change.key);
 }
 
+// glibc maps a block of over 32 MiB by itself, and only its used pages take memory. After freeing a
+// smaller one, it would let each thread keep twice that size unused, which malloc_trim cannot help.
+std::size_t CapacityFor(const DiskBatch& batch) {
+  constexpr std::size_t kMostBytesOfHeader = 12;
+  constexpr std::size_t kSmallBytes = std::size_t{1} << 20;
+  constexpr std::size_t kMappedBytes = std::size_t{33} << 20;
+  std::size_t bytes = kMostBytesOfHeader;
+  for (const DiskChange& change : batch) {
+    bytes += kMostBytesOfHeader + change.key.size() + change.value.size();
+  }
+  return bytes < kSmallBytes ? bytes : std::max(bytes, kMappedBytes);
+}
+
 // It frees each change once it has copied it.
 rocksdb::Status WriteWithoutLog(DiskBatch batch, rocksdb::DB& db) {
-  rocksdb::WriteBatch bytes;
-  for (DiskChange& change : batch) {
-    if (rocksdb::Status added = AddToWriteBatch(std::exchange(change, {}), bytes); !added.ok()) {
+  rocksdb::WriteBatch bytes(CapacityFor(batch));
+  for (; !batch.empty(); batch.pop_front()) {
+    if (rocksdb::Status added = AddToWriteBatch(batch.front(), bytes); !added.ok()) {
       return added;
     }
   }
-  batch = DiskBatch();
   rocksdb::WriteOptions options;
   options.disableWAL = options.memtable_insert_hint_per_batch = true;
   return db.Write(options, &bytes);

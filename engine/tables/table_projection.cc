@@ -9,6 +9,22 @@
 #include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
+namespace {
+
+// These are without the keys. An entry takes less in its layer, and more in the batch of its flush.
+constexpr std::size_t kBytesOfHiddenRow = 200;
+constexpr std::size_t kBytesOfIndexEntry = 150;
+
+// A flush writes an index's key twice: in the entry, and with the row.
+std::size_t BytesOfEntries(const TableRow* row) {
+  std::size_t bytes = 0;
+  for (std::size_t i = 0; row != nullptr && i < row->index_keys.size(); ++i) {
+    bytes += kBytesOfIndexEntry + 2 * row->index_keys[i].key.size() + row->key.size();
+  }
+  return bytes;
+}
+
+}  // namespace
 
 TableProjection::TableProjection(TableImage image, bool counts_clashes)
     : counts_clashes_(counts_clashes),
@@ -51,10 +67,14 @@ std::shared_ptr<const TableImage> TableProjection::PublishImage() {
   return image;
 }
 
-bool TableProjection::HasFaults() {
+void TableProjection::SettleIndexes() {
   if (!indexes_.empty()) {
     tables_.front().Settle();
   }
+}
+
+bool TableProjection::HasFaults() {
+  SettleIndexes();
   return !image_.failure.ok() || !std::ranges::all_of(image_.derived_faults, &absl::Status::ok) ||
          std::ranges::any_of(indexes_, &IndexBuilder::has_faults);
 }
@@ -116,6 +136,7 @@ void TableProjection::BeginLayer(TableImage image, std::shared_ptr<const RowSour
   image_.layer.runs_below = std::make_shared<std::vector<KnownRuns>>(image_.layer.tables.size() +
                                                                      image_.layer.indexes.size());
   SetBelow(std::move(below));
+  bytes_beside_rows_ = 0;
   TakeTreesOfImage();
 }
 
@@ -227,6 +248,7 @@ absl::StatusOr<TableRowPtr> TableProjection::RowBefore(std::size_t slot, const T
   ASSIGN_OR_RETURN(TableRowPtr lower, image_.layer.below->Find(slot, key));
   if (lower != nullptr) {
     tables_[slot].Hide(*lower);
+    bytes_beside_rows_ += kBytesOfHiddenRow + key.size() + BytesOfEntries(lower.get());
   }
   return lower;
 }
@@ -275,6 +297,8 @@ void TableProjection::Reindex(const TableRow* before, const TableRow* after) {
   if (after != nullptr && after->fault.ok() && image_.failure.ok()) {
     image_.failure = SetIndexKeys(table(), *after);
   }
+  bytes_beside_rows_ += BytesOfEntries(after);
+  bytes_beside_rows_ -= std::min(bytes_beside_rows_, BytesOfEntries(before));
   const TableRow* lower = before == nullptr ? tables_.front().FindHidden(after->key) : nullptr;
   for (IndexBuilder& index : indexes_) {
     image_.failure.Update(index.Replace({before, lower, after}, image_.layer.below.get(), &seen_));

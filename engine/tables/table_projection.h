@@ -48,6 +48,10 @@ class TableProjection final : public ProjectionWithModels {
   // Takes a row that was folded elsewhere, and has no index keys yet. REQUIRES: its key is new.
   void AddRow(std::size_t slot, TableRowPtr row);
   void SetRowObserver(RowObserver observer) { observer_ = std::move(observer); }
+  // Gives the changed rows their index entries now, and not only in the next image.
+  void SettleIndexes();
+  // Returns an estimate of the memory for the layer's hidden rows and its settled index entries.
+  std::size_t bytes_beside_rows() const { return bytes_beside_rows_; }
 
  private:
   const TableSpec& table() const { return *image_.table; }
@@ -74,6 +78,7 @@ class TableProjection final : public ProjectionWithModels {
   std::list<IndexBuilder> indexes_;
   SeenKeys seen_;
   RowObserver observer_;
+  std::size_t bytes_beside_rows_ = 0;
   Position published_ = Position::kBeforeFirst;  // No image has a row that lies after this.
   std::set<std::string> loaded_headings_;
   std::size_t loading_ = 0;  // The slot of the table whose rows Load gets.

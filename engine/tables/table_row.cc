@@ -105,6 +105,7 @@ absl::Status SetIndexKeys(const TableSpec& table, const TableRow& row) {
       row.index_fault.Update(keys.status());
       keys.emplace(1);
     }
+    row.index_keys.reserve(row.index_keys.size() + keys->size());
     for (std::string& key : *keys) {
       row.index_keys.push_back({i, std::move(key)});
     }

@@ -16,11 +16,12 @@ constexpr std::size_t kLayersInMemory = 6;
 // A replay from the first record takes this part of the memory too, for its SeenKeys.
 constexpr std::size_t kFiltersInMemory = 8;
 constexpr std::size_t kLargestFilterBytes = std::size_t{64} << 20;
-// These estimate what a row takes in a layer, apart from its key and its state.
+// This estimates what a row takes in a layer, apart from its key, its state and its index entries.
 constexpr std::size_t kBytesOfRow = 400;
-constexpr std::size_t kBytesOfIndexEntry = 200;
-// Any record may remove a derived row, which stays in the layer as a hidden one.
-constexpr std::size_t kBytesOfRemoval = 40;
+// The index entries of a row are known only once it is settled. That happens in steps of about this
+// part of a layer, after a first small one.
+constexpr std::size_t kStepsOfLayer = 8;
+constexpr std::size_t kFirstStepsOfLayer = 256;
 
 std::size_t ShareOfMemory(const TableSpec& table) {
   return table.disk->memory / table.disk->streams.size();
@@ -78,7 +79,6 @@ class DiskProjection final : public ProjectionWithModels {
     }
     place_ = {{record.stream, record.position, record.digest}, record.tx, record.at};
     ++layer_records_;
-    layer_bytes_ += table_->derived.empty() ? 0 : kBytesOfRemoval;
     return absl::OkStatus();
   }
 
@@ -94,7 +94,7 @@ class DiskProjection final : public ProjectionWithModels {
 
   std::shared_ptr<const ProjectionImage> Publish() override {
     TakeNewBase(/*waits=*/false);
-    folder_.status()->layer_bytes = layer_bytes_;
+    folder_.status()->layer_bytes = LayerBytes();
     return layers_.Publish();
   }
 
@@ -108,7 +108,7 @@ class DiskProjection final : public ProjectionWithModels {
   void Reset() override {
     layers_.Reset();
     place_ = {};
-    layer_bytes_ = layer_records_ = 0;
+    layer_bytes_ = settled_bytes_ = layer_records_ = 0;
     has_base_ = false;
   }
 
@@ -160,18 +160,31 @@ class DiskProjection final : public ProjectionWithModels {
     return Freeze();
   }
 
-  bool IsFull() const {
-    return layer_bytes_ >= max_layer_bytes_ ||
+  std::size_t LayerBytes() const { return layer_bytes_ + layers_.bytes_beside_rows(); }
+
+  // The more entries the layer's rows have brought, the fewer rows does the next step have.
+  void SettleIfDue() {
+    if (layer_bytes_ > settled_bytes_ + step_bytes_) {
+      layers_.SettleIndexes();
+      settled_bytes_ = layer_bytes_;
+      step_bytes_ = max_layer_bytes_ / kStepsOfLayer / (LayerBytes() / layer_bytes_);
+    }
+  }
+
+  // Call it only between two writes.
+  bool IsFull() {
+    SettleIfDue();
+    return LayerBytes() >= max_layer_bytes_ ||
            (!is_replaying_ && layer_records_ >= table_->disk->layer_records);
   }
 
-  // A state is taken to be twice as large as its saved bytes, and to grow by each payload.
+  // A state is taken to be twice as large as its saved bytes, and so is what each payload adds.
   void Weigh(const Stream& table, const TableRow& row, const Record& record, bool is_first) {
     if (!is_first || !row.fault.ok()) {
-      layer_bytes_ += record.payload.size();
+      layer_bytes_ += 2 * record.payload.size();
       return;
     }
-    layer_bytes_ += kBytesOfRow + kBytesOfIndexEntry * table_->indexes.size() + row.key.size();
+    layer_bytes_ += kBytesOfRow + row.key.size();
     RunUserCode(AllowedCalls::kNone, [&] {
       layer_bytes_ += 2 * table.definition().save(row.state.get()).size();
       return absl::OkStatus();
@@ -201,7 +214,7 @@ class DiskProjection final : public ProjectionWithModels {
     place_.state_digest = frozen->digest;
     folder_.StartFlush(frozen, place_, has_all_rows);
     layers_.BeginLayer(*frozen, {frozen, &frozen->layer});
-    layer_bytes_ = layer_records_ = 0;
+    layer_bytes_ = settled_bytes_ = layer_records_ = 0;
     return absl::OkStatus();
   }
 
@@ -210,8 +223,10 @@ class DiskProjection final : public ProjectionWithModels {
   const std::size_t max_layer_bytes_;
   TableFolder folder_;
   TableProjection layers_;
-  SavedStream place_;  // It is that of the last record.
-  std::size_t layer_bytes_ = 0;
+  SavedStream place_;              // It is that of the last record.
+  std::size_t layer_bytes_ = 0;    // It counts only the layer's own rows.
+  std::size_t settled_bytes_ = 0;  // So many of those are known to have their index entries.
+  std::size_t step_bytes_ = max_layer_bytes_ / kFirstStepsOfLayer;
   std::uint64_t layer_records_ = 0;
   bool has_base_ = false;  // The layers lie on the folder's base, and may be flushed.
   bool is_replaying_ = false;

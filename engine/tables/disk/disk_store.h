@@ -4,11 +4,11 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include <absl/functional/function_ref.h>
 #include <absl/status/statusor.h>
@@ -62,7 +62,8 @@ struct DiskChange {
   std::string key;
   std::string value = {};
 };
-using DiskBatch = std::vector<DiskChange>;
+// It grows without a copy, and shrinks while it is written.
+using DiskBatch = std::deque<DiskChange>;
 
 // One thread at a time. Its calls block. Destruction closes it without waiting for its snapshots,
 // whose calls then fail.

@@ -8,35 +8,29 @@
 namespace engine::inline libhalo {
 namespace {
 
-// The changes of one table or index, in the order of their keys.
+// Adds the changes of one table or index to a batch, in the order of their keys.
 class PartBatch {
  public:
+  explicit PartBatch(DiskBatch& batch) : batch_(batch) {}
+
   // `is_counted` says that the change adds or removes its key.
   void Add(DiskChange change, bool is_counted) {
+    const DiskChange& added = batch_.emplace_back(std::move(change));
     if (is_counted) {
-      counted_.push_back(changes_.size());
+      counted_.push_back({added.key, added.kind == DiskChange::Kind::kPut});
     }
-    changes_.push_back(std::move(change));
   }
 
-  // Moves the changes into `batch`, with those of the fences. Returns the part after them.
-  absl::StatusOr<TableBase::Part> Finish(const TableBase& base, const TableBase::Part& before,
-                                         DiskBatch& batch) {
-    std::vector<KeyChange> keys;
-    keys.reserve(counted_.size());
-    for (const std::size_t i : counted_) {
-      keys.push_back({changes_[i].key, changes_[i].kind == DiskChange::Kind::kPut});
-    }
-    ASSIGN_OR_RETURN(Fences fences,
-                     before.fences.After(*base.disk, keys, base.table->disk->fence_gap, batch));
-    batch.insert(batch.end(), std::move_iterator(changes_.begin()),
-                 std::move_iterator(changes_.end()));
+  // Adds the changes of the fences. Returns the part after all changes.
+  absl::StatusOr<TableBase::Part> Finish(const TableBase& base, const TableBase::Part& before) {
+    ASSIGN_OR_RETURN(Fences fences, before.fences.After(*base.disk, counted_,
+                                                        base.table->disk->fence_gap, batch_));
     return TableBase::Part{before.keys, std::move(fences)};
   }
 
  private:
-  DiskBatch changes_;
-  std::vector<std::size_t> counted_;  // These are indexes of `changes_`.
+  DiskBatch& batch_;
+  std::vector<KeyChange> counted_;  // They point into the batch.
 };
 
 // A hidden row without a successor has been removed.
@@ -93,19 +87,19 @@ absl::StatusOr<std::shared_ptr<const TableBase>> FlushLayer(const TableImage& fr
   auto next = std::make_shared<TableBase>();
   DiskBatch batch = {{DiskChange::Kind::kPut, std::string(kSavedPlaceKey), EncodePlace(place)}};
   for (std::size_t slot = 0; slot < base.tables.size(); ++slot) {
-    PartBatch rows;
+    PartBatch rows(batch);
     // A row of a stopped derived table may have lost its state, and nobody reads it.
     if (slot == 0 || frozen.derived_faults[slot - 1].ok()) {
       RETURN_IF_ERROR(AddRowsToBatch(base.table->TableIn(slot), frozen.layer.tables[slot],
                                      base.tables[slot].keys, rows));
     }
-    ASSIGN_OR_RETURN(TableBase::Part part, rows.Finish(base, base.tables[slot], batch));
+    ASSIGN_OR_RETURN(TableBase::Part part, rows.Finish(base, base.tables[slot]));
     next->tables.push_back(std::move(part));
   }
   for (std::size_t slot = 0; slot < base.indexes.size(); ++slot) {
-    PartBatch entries;
+    PartBatch entries(batch);
     AddEntriesToBatch(frozen.layer.indexes[slot], base.indexes[slot].keys, entries);
-    ASSIGN_OR_RETURN(TableBase::Part part, entries.Finish(base, base.indexes[slot], batch));
+    ASSIGN_OR_RETURN(TableBase::Part part, entries.Finish(base, base.indexes[slot]));
     next->indexes.push_back(std::move(part));
   }
   RETURN_IF_ERROR(store.Write(std::move(batch)));

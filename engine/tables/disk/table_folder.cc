@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <malloc.h>
+
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
@@ -14,6 +16,13 @@ namespace {
 
 bool HasRefusedRecord(const TableImage& image) {
   return !image.stopped.empty() || !std::ranges::all_of(image.derived_faults, &absl::Status::ok);
+}
+
+// glibc keeps what a thread has freed for that thread, and layers and batches come from several.
+void GiveFreedMemoryBack() {
+#ifdef __GLIBC__
+  malloc_trim(0);
+#endif
 }
 
 }  // namespace
@@ -119,6 +128,7 @@ void TableFolder::StartFlush(std::shared_ptr<const TableImage> frozen, const Sav
   has_flush_ended_ = false;
   thread_ = Thread("flush", [this, frozen = std::move(frozen), place = std::move(place)] {
     Flush(*frozen, place);
+    GiveFreedMemoryBack();
     has_flush_ended_ = true;
   });
   is_flushing_ = true;

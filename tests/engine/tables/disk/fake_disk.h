@@ -49,6 +49,7 @@ class FakeDisk : public std::enable_shared_from_this<FakeDisk> {
   std::atomic<bool> holds_writes = false;
   std::atomic<int> held = 0;
 
+  std::atomic<std::size_t> largest_batch = 0;  // It counts changes.
   std::atomic<int> reads = 0;
   std::atomic<int> scanned_keys = 0;  // Removed keys count too, because a real scan passes them.
 
@@ -130,6 +131,7 @@ class FakeDisk : public std::enable_shared_from_this<FakeDisk> {
       if (has_failed_) {
         return DiskFaultError(DiskFault::kOutage, "the disk is full");
       }
+      disk_->largest_batch = std::max(disk_->largest_batch.load(), batch.size());
       std::ranges::for_each(batch, std::bind_front(&Store::Change, this));
       return absl::OkStatus();
     }

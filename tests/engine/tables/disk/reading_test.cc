@@ -1,5 +1,7 @@
 // What a table on disk keeps in memory, and how much it reads.
 
+#include <thread>
+
 #include "engine/past.h"
 #include "tests/engine/tables/disk/fixture.h"
 
@@ -93,6 +95,76 @@ TEST_F(OnDiskTest, NothingKeepsAllRowsInMemory) {
   ASSERT_TRUE(support::WaitFor([&] { return store->Query(count).value_or(0) == kKeys - 500; },
                                support::Soon()));
   expect_few_states("a restore");
+}
+
+// A layer of 1 MiB has room for about 6,000 entries, and the rows alone would never fill it.
+TEST_F(OnDiskTest, EachIndexEntryCountsTowardsAFullLayer) {
+  const Index<Ticket> by_words(tickets.table, "by-words", [](const Ticket& ticket) {
+    Keys words;
+    for (int i = 0; i < 100 && ticket.sum == 1; ++i) {
+      words.all.push_back(std::to_string(i));
+    }
+    return words;
+  });
+  setup = {.layer_records = 50'000, .memory = std::size_t{12} << 20, .fence_gap = 1024};
+  const auto open = [&] {
+    store.reset();
+    store = Store::Open(url, {tickets.table, tickets.log, by_words}, OptionsOf(tickets)).value();
+  };
+  const auto add_one_to_all = [&] {
+    for (int i = 0; i < 300; i += 10) {
+      ASSERT_OK(Fill(*store, tickets, 10, i));
+    }
+  };
+  const auto has_small_flushes = testing::AllOf(testing::Gt(3000), testing::Lt(8000));
+  open();
+  add_one_to_all();
+  EXPECT_THAT(disk->largest_batch.exchange(0), has_small_flushes) << "live writes";
+
+  store.reset();
+  std::filesystem::remove_all(cache);
+  open();
+  EXPECT_THAT(disk->largest_batch.exchange(0), has_small_flushes) << "a replay";
+
+  add_one_to_all();
+  EXPECT_THAT(disk->largest_batch.exchange(0), has_small_flushes) << "hidden entries";
+}
+
+// A guess lives for 50 ms, and a write of thousands of rows takes longer.
+TEST_F(OnDiskTest, SlowWritesAreNotJudgedAgainAndAgain) {
+  constexpr int kWrites = 6;
+  ASSERT_OK(Open(tickets));
+  ASSERT_OK(Flush(tickets));
+  int decisions = 0;
+  const auto decide_slowly = [&](const Reader& /*state*/) {
+    ++decisions;
+    std::this_thread::sleep_for(std::chrono::milliseconds(80));
+    return Changes{tickets.Append("slow", 1)};
+  };
+  for (int i = 0; i < kWrites; ++i) {
+    ASSERT_OK(store->Write(decide_slowly));
+  }
+  EXPECT_LE(decisions, kWrites + 2);
+}
+
+TEST_F(OnDiskTest, AStoreInMemoryNeitherUsesNorLeavesFiles) {
+  const auto run_test = [&] {
+    ASSERT_OK_AND_ASSIGN(const auto own,
+                         Store::Open(":memory:", tickets.All(), OptionsOf(tickets)));
+    EXPECT_EQ(TextOfAll(*own, tickets).value(), "0");
+    ASSERT_OK(Fill(*own, tickets, 200));
+    EXPECT_FALSE(PathsInCache("halo-table-").empty());
+  };
+  run_test();
+  run_test();
+  EXPECT_THAT(PathsInCache(""), testing::IsEmpty());
+
+  ASSERT_OK(Open(tickets));
+  ASSERT_OK(Fill(*store, tickets, 100));
+  store.reset();
+  const std::vector<std::string> files = PathsInCache("");
+  run_test();
+  EXPECT_THAT(PathsInCache(""), testing::UnorderedElementsAreArray(files));
 }
 
 TEST_F(OnDiskTest, APastStoreRemovesItsFolderAndOutlivesItsStore) {
