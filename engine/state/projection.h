@@ -6,6 +6,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -87,6 +88,13 @@ class Projection {
   using IsUsable = absl::FunctionRef<absl::StatusOr<bool>(const StreamCursor& saved,
                                                           const ProjectionImage* of_other_build)>;
   virtual absl::StatusOr<SavedStream> Resume(IsUsable /*is_usable*/) { return SavedStream(); }
+
+  // After Resume, this says that nobody looks at the state before FoldDeferred or Reset, so Apply
+  // may put its work off. `cancelled` is null or lives until then.
+  virtual void AllowDeferring(const std::atomic<bool>* /*cancelled*/) {}
+  // Does that work. Blocks. After an error, Reset and replay the stream again. That replay puts
+  // nothing off, so it meets a refusal at its record.
+  virtual absl::Status FoldDeferred() { return absl::OkStatus(); }
 
   // Is asked when a replay has reached the end of the stream. kDataLoss stops the stream: the
   // records were each in order, but together they are not a whole history.

@@ -9,6 +9,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_macros.h"
+#include "engine/base/status_message.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -126,8 +127,9 @@ absl::Status StreamLoader::Replay(Journal& journal, const ReplayOptions& options
     FetchCheckpoints(options.checkpoints);
   }
   const auto attempt = [&] {
-    RETURN_IF_ERROR(Resume(journal, options.deadline));
+    RETURN_IF_ERROR(Resume(journal, options));
     RETURN_IF_ERROR(Scan(journal, options));
+    RETURN_IF_ERROR(FoldDeferred());
     RETURN_IF_ERROR(LeaveFloors(!options.through.has_value()));
     for (Loading& loading : loading_) {
       if (options.through && loading.stream.IsRead()) {
@@ -153,7 +155,8 @@ absl::Status StreamLoader::Replay(Journal& journal, const ReplayOptions& options
   return status;
 }
 
-absl::Status StreamLoader::Resume(Journal& journal, Deadline deadline) {
+absl::Status StreamLoader::Resume(Journal& journal, const ReplayOptions& options) {
+  const Deadline deadline = options.deadline;
   for (Loading& loading : loading_) {
     FollowedStream& followed = loading.stream;
     if (followed.cursor.position != Position::kBeforeFirst || !followed.IsRead()) {
@@ -173,7 +176,9 @@ absl::Status StreamLoader::Resume(Journal& journal, Deadline deadline) {
     RETURN_IF_ERROR(is_usable.status());
     if (!saved.ok()) {
       followed.Stop(saved.status());
-    } else if (saved->cursor.position != Position::kBeforeFirst) {
+    } else if (saved->cursor.position == Position::kBeforeFirst) {
+      followed.projection->AllowDeferring(options.cancelled);
+    } else {
       followed.cursor = loading.resumed.emplace(saved->cursor);
       followed.tx = saved->tx;
       followed.at = saved->at;
@@ -183,6 +188,23 @@ absl::Status StreamLoader::Resume(Journal& journal, Deadline deadline) {
     }
   }
   return absl::OkStatus();
+}
+
+absl::Status StreamLoader::FoldDeferred() {
+  bool is_repeated = false;
+  for (Loading& loading : loading_) {
+    const absl::Status folded = loading.stream.projection->FoldDeferred();
+    if (GUARD("disk.deferred-again", folded.ok())) {
+      continue;
+    }
+    loading.Clear();
+    loading.stream.health = absl::OkStatus();
+    RETURN_IF_ERROR(absl::IsCancelled(folded) ? folded : absl::OkStatus());
+    Log(Severity::kWarning, "replaying a table again, in the order of its records",
+        {{"stream", loading.stream.name}, {"why", MessageOf(folded)}});
+    is_repeated = true;
+  }
+  return is_repeated ? absl::AbortedError("a stream is being replayed") : absl::OkStatus();
 }
 
 // A saved state may have turned out to be damaged, or the journal may have been replaced since.

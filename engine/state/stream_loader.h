@@ -55,11 +55,12 @@ class StreamLoader {
   Loading* Find(StreamId stream);
   absl::Status LoadSnapshot(const SnapshotHeader& header, const Follower::ReadState& read);
   void FetchCheckpoints(const Follower::CheckpointSource& source);
-  absl::Status Resume(Journal& journal, Deadline deadline);
-  // These four fail with kAborted after they have cleared streams that must be scanned again.
+  absl::Status Resume(Journal& journal, const ReplayOptions& options);
+  // These five fail with kAborted after they have cleared streams that must be scanned again.
   absl::Status Scan(Journal& journal, const ReplayOptions& options);
   absl::Status MeetFloors(std::span<const StreamTail> tails, const ReplayOptions& options);
   absl::Status EndCheckpoints();
+  absl::Status FoldDeferred();
   absl::Status CheckResumed(Journal& journal, Deadline deadline);
   absl::Status LeaveFloors(bool to_the_end);
 

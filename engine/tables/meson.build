@@ -7,4 +7,5 @@ tables_sources = files('declarations.cc', 'dependencies.cc', 'index_builder.cc',
   'state_sample.cc', 'view_reader.cc', 'view_reader_changes.cc',
   'disk/disk_keys.cc', 'disk/disk_projection.cc', 'disk/disk_store.cc', 'disk/disk_values.cc',
   'disk/earlier_folder.cc', 'disk/fences.cc', 'disk/flush.cc', 'disk/locked_folder.cc',
+  'disk/deferred_records.cc', 'disk/key_sorter.cc', 'disk/spill_file.cc',
   'disk/table_base.cc', 'disk/table_folder.cc')

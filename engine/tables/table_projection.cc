@@ -29,7 +29,8 @@ std::size_t BytesOfEntries(const TableRow* row) {
 TableProjection::TableProjection(TableImage image, bool counts_clashes)
     : counts_clashes_(counts_clashes),
       image_(std::move(image)),
-      tables_(image_.layer.tables.size()) {
+      tables_(image_.layer.tables.size()),
+      derived_stops_(image_.derived_faults.size()) {
   TakeTreesOfImage();
   if (!indexes_.empty()) {
     tables_.front().SetObserver(std::bind_front(&TableProjection::Reindex, this));
@@ -148,6 +149,20 @@ void TableProjection::AddRow(std::size_t slot, TableRowPtr row) {
   }
 }
 
+absl::Status TableProjection::ApplyToDerived(const Record& record) {
+  RETURN_IF_ERROR(Fold(record, /*folds_own=*/false));
+  image_.last = record.position;
+  return absl::OkStatus();
+}
+
+absl::Status TableProjection::ApplyToOwn(const Record& record, bool follows_record) {
+  ASSIGN_OR_RETURN(const TableRow* row, FoldOwn(record, follows_record));
+  for (std::size_t slot = 1; row != nullptr && slot < tables_.size(); ++slot) {
+    StopDerived(slot, record.position, row->fault);
+  }
+  return absl::OkStatus();
+}
+
 void TableProjection::TakeTreesOfImage() {
   for (std::size_t slot = 0; slot < tables_.size(); ++slot) {
     tables_[slot].ContinueFrom(std::exchange(image_.layer.tables[slot], {}));
@@ -180,37 +195,46 @@ absl::Status TableProjection::CheckKind(const Record& record) const {
   return absl::OkStatus();
 }
 
-absl::Status TableProjection::Fold(const Record& record) {
+absl::Status TableProjection::Fold(const Record& record, bool folds_own) {
   RETURN_IF_ERROR(CheckKind(record));
   if (IsPadding(record) && record.key.starts_with(kPurgeKey)) {
     image_.purged = record.tx;
     image_.purged_at = record.at;
   }
   absl::Status fault;
-  if (definition().spec.keyed) {
+  if (definition().spec.keyed && folds_own) {
     ASSIGN_OR_RETURN(const TableRow* row, FoldOwn(record));
     fault = row == nullptr ? absl::OkStatus() : row->fault;
   }
   for (std::size_t slot = 1; slot < tables_.size(); ++slot) {
-    absl::Status& own_fault = image_.derived_faults[slot - 1];
-    if (GUARD_AGAINST("library.derived-stops", !fault.ok())) {
-      own_fault.Update(fault);
-    }
+    StopDerived(slot, record.position, fault);
+    const absl::Status& own_fault = image_.derived_faults[slot - 1];
     if (const absl::Status folded = own_fault.ok() ? FoldDerived(slot, record) : absl::OkStatus();
         !folded.ok()) {
       if (IsOutOfMemory(folded) || GUARD_AGAINST("disk.stops-no-derived", IsDiskFault(folded))) {
         return folded;
       }
-      own_fault = RefusalOf(table().stream, record, folded);
+      StopDerived(slot, record.position, RefusalOf(table().stream, record, folded));
     }
   }
   return absl::OkStatus();
 }
 
-absl::StatusOr<const TableRow*> TableProjection::FoldOwn(const Record& record) {
+// The earliest fault counts, also if ApplyToOwn meets it last. At one record, that of the key does.
+void TableProjection::StopDerived(std::size_t slot, Position position, const absl::Status& why) {
+  absl::Status& fault = image_.derived_faults[slot - 1];
+  if (GUARD_AGAINST("library.derived-stops", !why.ok()) &&
+      (fault.ok() || position <= derived_stops_[slot - 1])) {
+    fault = why;
+    derived_stops_[slot - 1] = position;
+  }
+}
+
+absl::StatusOr<const TableRow*> TableProjection::FoldOwn(const Record& record, bool is_unshared) {
   const TableRow* const own = tables_.front().Find(record.key);
   ASSIGN_OR_RETURN(const TableRowPtr before, RowBefore(0, own, record.key));
-  ASSIGN_OR_RETURN(TableRowPtr after, RowAfter(before.get(), record));
+  ASSIGN_OR_RETURN(TableRowPtr after,
+                   RowAfter(before.get(), record, is_unshared || IsUnshared(before.get())));
   const TableRow* const row = after.get();
   if (observer_ && row != nullptr) {
     observer_(table().stream, *row, record, own == nullptr);
@@ -258,12 +282,12 @@ bool TableProjection::IsUnshared(const TableRow* row) const {
 }
 
 // A stopped row still takes each record's place, so the digest equals that of other releases.
-absl::StatusOr<TableRowPtr> TableProjection::RowAfter(const TableRow* before,
-                                                      const Record& record) const {
+absl::StatusOr<TableRowPtr> TableProjection::RowAfter(const TableRow* before, const Record& record,
+                                                      bool is_unshared) const {
   absl::Status fault =
       before != nullptr && definition().holds_events ? before->fault : absl::OkStatus();
   if (GUARD("library.stays-stopped", fault.ok())) {
-    absl::StatusOr<TableRowPtr> row = EvolveRow(table(), before, record, IsUnshared(before));
+    absl::StatusOr<TableRowPtr> row = EvolveRow(table(), before, record, is_unshared);
     if (row.ok() || !table().stops_only_bad_keys || IsOutOfMemory(row.status())) {
       return row;
     }

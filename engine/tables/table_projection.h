@@ -47,6 +47,11 @@ class TableProjection final : public ProjectionWithModels {
   void SetSeenKeys(SeenKeys seen) { seen_ = std::move(seen); }
   // Takes a row that was folded elsewhere, and has no index keys yet. REQUIRES: its key is new.
   void AddRow(std::size_t slot, TableRowPtr row);
+  // These two are the halves of Apply. The first takes all records in their order. The second takes
+  // them later, and needs the order only within a key. `follows_record` says that the last call
+  // here was for the same key. After an error, Reset.
+  absl::Status ApplyToDerived(const Record& record);
+  absl::Status ApplyToOwn(const Record& record, bool follows_record);
   void SetRowObserver(RowObserver observer) { observer_ = std::move(observer); }
   // Gives the changed rows their index entries now, and not only in the next image.
   void SettleIndexes();
@@ -59,15 +64,17 @@ class TableProjection final : public ProjectionWithModels {
 
   void TakeTreesOfImage();
   absl::Status CheckKind(const Record& record) const;
-  absl::Status Fold(const Record& record);
+  absl::Status Fold(const Record& record, bool folds_own = true);
+  void StopDerived(std::size_t slot, Position position, const absl::Status& why);
   // Returns the key's new row, or null after a tombstone.
-  absl::StatusOr<const TableRow*> FoldOwn(const Record& record);
+  absl::StatusOr<const TableRow*> FoldOwn(const Record& record, bool is_unshared = false);
   absl::Status FoldDerived(std::size_t slot, const Record& event);
   // Returns `own`, the key's row in this layer. If that is null, it hides and returns a lower one.
   absl::StatusOr<TableRowPtr> RowBefore(std::size_t slot, const TableRow* own,
                                         std::string_view key);
   bool IsUnshared(const TableRow* row) const;
-  absl::StatusOr<TableRowPtr> RowAfter(const TableRow* before, const Record& record) const;
+  absl::StatusOr<TableRowPtr> RowAfter(const TableRow* before, const Record& record,
+                                       bool is_unshared) const;
   void Replace(const TableRow* before, TableRowPtr after);
   void Reindex(const TableRow* before, const TableRow* after);
 
@@ -75,6 +82,7 @@ class TableProjection final : public ProjectionWithModels {
   TableImage image_;                 // Only its copies have trees.
   std::vector<RowsBuilder> tables_;  // They have the slots of TablePart.
   TableTree stopped_;
+  std::vector<Position> derived_stops_;  // The records that have caused the derived faults.
   std::list<IndexBuilder> indexes_;
   SeenKeys seen_;
   RowObserver observer_;

@@ -3,6 +3,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
+#include "engine/tables/disk/deferred_records.h"
 #include "engine/tables/disk/disk_tables.h"
 #include "engine/tables/disk/earlier_folder.h"
 #include "engine/tables/disk/table_folder.h"
@@ -16,6 +17,8 @@ constexpr std::size_t kLayersInMemory = 6;
 // A replay from the first record takes this part of the memory too, for its SeenKeys.
 constexpr std::size_t kFiltersInMemory = 8;
 constexpr std::size_t kLargestFilterBytes = std::size_t{64} << 20;
+// While it defers records, the layers leave this part of the memory to those.
+constexpr std::size_t kSortersInMemory = 16;
 // This estimates what a row takes in a layer, apart from its key, its state and its index entries.
 constexpr std::size_t kBytesOfRow = 400;
 // The index entries of a row are known only once it is settled. That happens in steps of about this
@@ -33,6 +36,18 @@ TableImage ImageWithFolder(TableSpecPtr table, std::uint64_t build, const TableF
   return image;
 }
 
+// Visits the rows of the uppermost layer, except those of a derived table that has stopped.
+void VisitRowsOfLayer(const TableImage& image, std::size_t first_slot,
+                      absl::FunctionRef<void(std::size_t slot, const TableRowPtr& row)> visit) {
+  for (std::size_t slot = first_slot; slot < image.layer.tables.size(); ++slot) {
+    if (slot == 0 || image.derived_faults[slot - 1].ok()) {
+      for (const TableRowPtr& row : image.layer.tables[slot].own) {
+        visit(slot, row);
+      }
+    }
+  }
+}
+
 class DiskProjection final : public ProjectionWithModels {
  public:
   DiskProjection(const TableSpecPtr& table, std::uint64_t build, LockedFolder folder)
@@ -44,7 +59,7 @@ class DiskProjection final : public ProjectionWithModels {
     layers_.SetRowObserver(std::bind_front(&DiskProjection::Weigh, this));
   }
   ~DiskProjection() override {
-    if (layer_records_ > 0 && !folder_.is_temporary()) {
+    if (layer_records_ > 0 && deferred_ == nullptr && !folder_.is_temporary()) {
       RunUserCode(AllowedCalls::kNone, [this] { return Freeze(); }).IgnoreError();
     }
   }
@@ -65,21 +80,29 @@ class DiskProjection final : public ProjectionWithModels {
     return place_;
   }
 
-  // A write has tried only the states at its end with the codec, so a layer ends with a write.
   absl::Status Apply(const Record& record) override {
-    if (is_replaying_ &&
-        GUARD("disk.filter-of-all-keys", place_.cursor.position == Position::kBeforeFirst)) {
-      NoteSeenKeys();
+    if (!deferring_.failure.ok()) {
+      return absl::OkStatus();
     }
-    TakeNewBase(/*waits=*/false);
-    RETURN_IF_ERROR(record.tx != place_.tx && IsFull() ? Freeze() : Fault());
-    if (absl::Status applied = layers_.Apply(record); !applied.ok()) {
-      has_base_ = false;
-      return applied;
+    absl::Status taken = Take(record);
+    if (!taken.ok() && deferring_.has_begun) {
+      GiveUpDeferring(std::move(taken));
+      return absl::OkStatus();
     }
-    place_ = {{record.stream, record.position, record.digest}, record.tx, record.at};
-    ++layer_records_;
-    return absl::OkStatus();
+    return taken;
+  }
+
+  void AllowDeferring(const std::atomic<bool>* cancelled) override {
+    deferring_ = {.is_allowed = table_->stream.definition().spec.keyed && !has_deferred_in_vain_,
+                  .cancelled = cancelled};
+  }
+
+  absl::Status FoldDeferred() override {
+    if (absl::Status drained = deferred_ == nullptr ? absl::OkStatus() : Drain(); !drained.ok()) {
+      GiveUpDeferring(std::move(drained));
+    }
+    has_deferred_in_vain_ = !deferring_.failure.ok();
+    return std::exchange(deferring_, {}).failure;
   }
 
   absl::Status CheckReplayed() override {
@@ -110,9 +133,113 @@ class DiskProjection final : public ProjectionWithModels {
     place_ = {};
     layer_bytes_ = settled_bytes_ = layer_records_ = 0;
     has_base_ = false;
+    deferred_ = nullptr;
+    deferring_ = {};
   }
 
  private:
+  // It lasts from AllowDeferring to FoldDeferred.
+  struct Deferring {
+    bool is_allowed = false;
+    const std::atomic<bool>* cancelled = nullptr;
+    bool has_begun = false;
+    absl::Status failure = absl::OkStatus();  // After one, the remaining records are passed over.
+  };
+
+  absl::Status Take(const Record& record) {
+    if (is_replaying_ &&
+        GUARD("disk.filter-of-all-keys", place_.cursor.position == Position::kBeforeFirst)) {
+      NoteSeenKeys();
+    }
+    TakeNewBase(/*waits=*/false);
+    RETURN_IF_ERROR(record.tx != place_.tx ? MakeRoom() : Fault());
+    absl::Status applied = deferred_ ? layers_.ApplyToDerived(record) : layers_.Apply(record);
+    if (!applied.ok()) {
+      has_base_ = false;
+      return applied;
+    }
+    place_ = {{record.stream, record.position, record.digest}, record.tx, record.at};
+    ++layer_records_;
+    return deferred_ ? deferred_->Add(record) : absl::OkStatus();
+  }
+
+  // A write has tried only the states at its end with the codec, so call it between two writes.
+  absl::Status MakeRoom() {
+    if (deferred_ != nullptr && deferred_->is_full()) {
+      RETURN_IF_ERROR(Drain());
+      deferred_ = NewDeferredRecords();
+    }
+    if (!IsFull()) {
+      return Fault();
+    }
+    return deferring_.is_allowed && !deferring_.has_begun ? DeferIfLarge()
+                                                          : Freeze(deferred_ == nullptr);
+  }
+
+  std::unique_ptr<DeferredRecords> NewDeferredRecords() const {
+    return std::make_unique<DeferredRecords>(*table_, folder_.path(),
+                                             ShareOfMemory(*table_) / kSortersInMemory);
+  }
+
+  // A few rows with many events only seem to fill the first layer, so it is weighed again.
+  absl::Status DeferIfLarge() {
+    const std::shared_ptr<const TableImage> first = layers_.PublishImage();
+    RETURN_IF_ERROR(AsStop(first->failure));
+    layer_bytes_ = 0;
+    VisitRowsOfLayer(*first, 0, [this](std::size_t slot, const TableRowPtr& row) {
+      Weigh(table_->TableIn(slot), *row, Record(), /*is_first=*/true);
+    });
+    settled_bytes_ = layer_bytes_;
+    return LayerBytes() < max_layer_bytes_ / 2 ? absl::OkStatus() : BeginDeferring(*first);
+  }
+
+  // The table's own rows leave the first layer, and wait for their later records.
+  absl::Status BeginDeferring(const TableImage& first) {
+    deferring_.has_begun = has_deferred_in_vain_ = true;
+    deferred_ = NewDeferredRecords();
+    for (const TableRowPtr& row : first.layer.tables.front().own) {
+      RETURN_IF_ERROR(deferred_->AddRow(*row));
+    }
+    TableImage rest = first;
+    rest.digest = 0;
+    rest.stopped = {};
+    rest.index_faults.assign(table_->indexes.size(), {});
+    layers_.BeginLayer(std::move(rest), folder_.base());
+    layer_bytes_ = settled_bytes_ = 0;
+    VisitRowsOfLayer(first, 1, std::bind_front(&DiskProjection::AddRow, this));
+    return absl::OkStatus();
+  }
+
+  // Only its last flush leaves a folder that a later start can use.
+  absl::Status Drain() {
+    Log(Severity::kInfo, "folding the sorted records of a table",
+        {{"stream", table_->stream.name()}, {"position", Raw(place_.cursor.position)}});
+    const auto before_key = [this] {
+      TakeNewBase(/*waits=*/false);
+      return IsFull() ? Freeze(/*has_all_rows=*/false) : Fault();
+    };
+    RETURN_IF_ERROR(std::move(*deferred_)
+                        .Drain({before_key, std::bind_front(&DiskProjection::AddRow, this, 0),
+                                std::bind_front(&TableProjection::ApplyToOwn, &layers_)},
+                               deferring_.cancelled));
+    deferred_ = nullptr;
+    RETURN_IF_ERROR(Freeze());
+    TakeNewBase(/*waits=*/true);
+    return Fault();
+  }
+
+  // The folder keeps its own faults, for the next Resume.
+  void GiveUpDeferring(absl::Status why) {
+    deferring_.failure = std::move(why);
+    deferred_ = nullptr;
+    has_base_ = false;
+  }
+
+  void AddRow(std::size_t slot, TableRowPtr row) {
+    Weigh(table_->TableIn(slot), *row, Record(), /*is_first=*/true);
+    layers_.AddRow(slot, std::move(row));
+  }
+
   void BeginAt(SavedPlace place) {
     TableImage image = *layers_.PublishImage();
     image.last = place.stream.cursor.position;
@@ -152,8 +279,7 @@ class DiskProjection final : public ProjectionWithModels {
     place_ = earlier.stream();
     for (std::size_t slot = 0; slot <= table_->derived.size(); ++slot) {
       RETURN_IF_ERROR(earlier.ForEachRow(slot, [&](TableRowPtr row) {
-        Weigh(table_->TableIn(slot), *row, Record(), /*is_first=*/true);
-        layers_.AddRow(slot, std::move(row));
+        AddRow(slot, std::move(row));
         return IsFull() ? Freeze(/*has_all_rows=*/false) : absl::OkStatus();
       }));
     }
@@ -174,7 +300,9 @@ class DiskProjection final : public ProjectionWithModels {
   // Call it only between two writes.
   bool IsFull() {
     SettleIfDue();
-    return LayerBytes() >= max_layer_bytes_ ||
+    const std::size_t for_sorter =
+        deferred_ == nullptr ? 0 : 2 * max_layer_bytes_ / kSortersInMemory;
+    return LayerBytes() + for_sorter >= max_layer_bytes_ ||
            (!is_replaying_ && layer_records_ >= table_->disk->layer_records);
   }
 
@@ -231,6 +359,10 @@ class DiskProjection final : public ProjectionWithModels {
   bool has_base_ = false;  // The layers lie on the folder's base, and may be flushed.
   bool is_replaying_ = false;
   bool is_starting_ = true;
+  Deferring deferring_;
+  std::unique_ptr<DeferredRecords> deferred_;  // While it is there, the own rows lack records.
+  // The next replay then goes in order. That needs no spill file, and a failure keeps its flushes.
+  bool has_deferred_in_vain_ = false;
 };
 
 }  // namespace

@@ -8,6 +8,7 @@
 
 #include "engine/store.h"
 #include "engine/tables/disk/disk_store.h"
+#include "engine/tables/disk/locked_folder.h"
 
 namespace engine::inline libhalo {
 
@@ -24,6 +25,8 @@ struct DiskTables {
   // Only tests change the rest.
   std::uint64_t layer_records = 50'000;  // This bounds what a start after a crash replays.
   std::size_t fence_gap = 1024;
+  Disk* spill_disk = &SystemDisk();
+  std::function<std::uint64_t(const std::string& folder)> free_bytes = FreeBytesAt;
 };
 
 // Returns where the folders of the tables lie, or an empty text.

@@ -46,6 +46,11 @@ absl::Status RemoveWhole(const std::filesystem::path& path) {
 
 }  // namespace
 
+std::uint64_t FreeBytesAt(const std::string& path) {
+  std::error_code error;
+  return std::filesystem::space(path, error).available;
+}
+
 std::string LockedFolder::NameOf(StreamId stream, std::optional<std::uint64_t> functions) {
   return std::string(kFolderPrefix) + std::to_string(Raw(stream)) +
          (functions ? "-" + ToHex(*functions) : "");
@@ -89,8 +94,7 @@ std::vector<LockedFolder> LockedFolder::LockOthers() const {
 }
 
 void LockedFolder::MakeRoom(std::uint64_t bytes) const {
-  std::error_code error;
-  if (std::filesystem::space(std::filesystem::path(path_).parent_path(), error).available < bytes) {
+  if (FreeBytesAt(std::filesystem::path(path_).parent_path()) < bytes) {
     for (const LockedFolder& other : LockOthers()) {
       other.RemoveAndLog("the disk is full");
     }

@@ -13,6 +13,9 @@
 
 namespace engine::inline libhalo {
 
+// Returns the room that is left on the disk of that path, or the largest number if it cannot tell.
+std::uint64_t FreeBytesAt(const std::string& path);
+
 // One thread at a time. Its calls block, and fail with a DiskFaultError.
 class LockedFolder {
  public:

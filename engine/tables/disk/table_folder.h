@@ -36,6 +36,7 @@ class TableFolder {
 
   const BasePtr& base() const { return base_; }
   const std::shared_ptr<FolderStatus>& status() const { return status_; }
+  const std::string& path() const { return folder_.path(); }
   bool is_temporary() const { return folder_.is_temporary(); }
   std::vector<LockedFolder> LockOthers() const { return folder_.LockOthers(); }
 

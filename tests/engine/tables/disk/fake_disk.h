@@ -3,6 +3,7 @@
 #pragma once
 
 #include <atomic>
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -44,6 +45,7 @@ class FakeDisk : public std::enable_shared_from_this<FakeDisk> {
   std::atomic<int> reads_until_fault = -1;
   std::atomic<DiskFault> read_fault = DiskFault::kOutage;
   std::atomic<bool> is_full = false;
+  std::atomic<int> writes_until_full = -1;
   // They wait while these are set.
   std::atomic<bool> holds_reads = false;
   std::atomic<bool> holds_writes = false;
@@ -51,6 +53,7 @@ class FakeDisk : public std::enable_shared_from_this<FakeDisk> {
 
   std::atomic<std::size_t> largest_batch = 0;  // It counts changes.
   std::atomic<int> reads = 0;
+  std::atomic<int> own_rows_put = 0;  // The rows of derived tables do not count.
   std::atomic<int> scanned_keys = 0;  // Removed keys count too, because a real scan passes them.
 
  private:
@@ -127,6 +130,9 @@ class FakeDisk : public std::enable_shared_from_this<FakeDisk> {
     absl::Status Write(DiskBatch batch) override {
       disk_->Hold(disk_->holds_writes);
       EXPECT_FALSE(has_failed_) << "a store that has failed must be opened again";
+      if (disk_->writes_until_full-- == 0) {
+        disk_->is_full = true;
+      }
       has_failed_ = disk_->is_full;
       if (has_failed_) {
         return DiskFaultError(DiskFault::kOutage, "the disk is full");
@@ -145,6 +151,7 @@ class FakeDisk : public std::enable_shared_from_this<FakeDisk> {
       const bool puts = change.kind == DiskChange::Kind::kPut;
       EXPECT_TRUE(is_there || change.kind != DiskChange::Kind::kRemoveOnce);
       EXPECT_FALSE(is_there && puts && change.value.empty()) << "an index entry is put twice";
+      disk_->own_rows_put += puts && change.key.starts_with(std::string_view("r\0", 2)) ? 1 : 0;
       tree_->Insert(std::make_shared<Entry>(
           Entry{change.key, puts ? std::optional(change.value) : std::nullopt}));
     }
@@ -158,6 +165,31 @@ class FakeDisk : public std::enable_shared_from_this<FakeDisk> {
   Mutex mutex_;
   CondVar never_;
   std::vector<std::shared_ptr<Tree>> contents_ ABSL_GUARDED_BY(mutex_);
+};
+
+// The real disk for spill files, where a test can make one write fail or change a byte.
+struct SpillDisk final : Disk {
+  int Create(int directory, const std::string& name) override {
+    ++files;
+    return Disk::Create(directory, name);
+  }
+
+  ssize_t Write(int fd, std::string_view bytes, std::uint64_t offset) override {
+    if (writes_until_fault-- != 0) {
+      return Disk::Write(fd, bytes, offset);
+    }
+    if (fault == DiskFault::kOutage) {
+      errno = ENOSPC;
+      return -1;
+    }
+    std::string damaged(bytes);
+    ++damaged[damaged.size() / 2];
+    return Disk::Write(fd, damaged, offset);
+  }
+
+  std::atomic<int> files = 0;
+  std::atomic<int> writes_until_fault = -1;
+  std::atomic<DiskFault> fault = DiskFault::kOutage;
 };
 
 }  // namespace engine::inline libhalo

@@ -17,6 +17,7 @@ class OnDiskTest : public testing::Test {
     std::uint64_t layer_records = 1;
     std::size_t memory = std::size_t{16} << 20;
     std::size_t fence_gap = 4;
+    std::uint64_t free_bytes = UINT64_MAX;
     bool stops_only_bad_keys = false;
     Duration timeout = std::chrono::seconds(30);
   };
@@ -31,6 +32,8 @@ class OnDiskTest : public testing::Test {
         *OnDisk({declared.table, declared.log}, {.memory = setup.memory}));
     tables->layer_records = setup.layer_records;
     tables->fence_gap = setup.fence_gap;
+    tables->spill_disk = spill_disk.get();
+    tables->free_bytes = [bytes = setup.free_bytes](const std::string&) { return bytes; };
     if (disk != nullptr) {
       disk->UseFor(*tables);
     }
@@ -145,6 +148,7 @@ class OnDiskTest : public testing::Test {
       support::PrivateDirectory::Make().value();
   std::string cache = directory->path() + "/cache";
   std::shared_ptr<FakeDisk> disk = std::make_shared<FakeDisk>();  // Null stands for RocksDB.
+  const std::unique_ptr<SpillDisk> spill_disk = std::make_unique<SpillDisk>();
   Setup setup;
   const Tickets tickets;
   std::unique_ptr<Store> store;

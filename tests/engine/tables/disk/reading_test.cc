@@ -190,6 +190,9 @@ TEST_F(OnDiskTest, APastStoreRemovesItsFolderAndOutlivesItsStore) {
 // A fold may move the state out of a row that nobody else has. A flush has it.
 TEST_F(OnDiskTest, AFoldLeavesTheRowsOfASlowFlushAlone) {
   const std::string label(100'000, 'x');
+  ASSERT_OK(Open(tickets));
+  ASSERT_OK(Flush(tickets));  // A replay into an empty folder would flush the row only once.
+  store.reset();
   const std::unique_ptr<Store> writer = OpenInMemory(tickets);
   for (int i = 0; i < 40; ++i) {
     ASSERT_OK(

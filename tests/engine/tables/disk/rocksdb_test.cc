@@ -147,6 +147,12 @@ TEST_F(RocksDbTest, AChildThatIsForkedWhileAStoreIsOpenCanExit) {
 
 TEST_F(RocksDbTest, AKilledProcessGoesOnFromItsLastFlushAndMayCloseAfterMain) {
   constexpr int kPairs = 1500;
+  const auto run = [&] {
+    return support::RunProcess({.argv = {HALO_DISK_PROGRAM, url, cache, "-1"}}, support::Soon());
+  };
+  // A replay into an empty folder would begin again, so a first run fills one.
+  ASSERT_OK(Fill(*OpenInMemory(tickets), tickets, 1000, kPairs));
+  ASSERT_OK(run());
   {
     const std::unique_ptr<Store> writer = OpenInMemory(tickets);
     Answers answers;
@@ -162,15 +168,12 @@ TEST_F(RocksDbTest, AKilledProcessGoesOnFromItsLastFlushAndMayCloseAfterMain) {
   ASSERT_OK(killed->WaitForLine("hangs", support::Soon()));
   killed->Signal(SIGKILL);
   ASSERT_OK(killed->Wait(support::Soon()));
-  const auto run = [&] {
-    return support::RunProcess({.argv = {HALO_DISK_PROGRAM, url, cache, "-1"}}, support::Soon());
-  };
   ASSERT_OK_AND_ASSIGN(const support::Finished second, run());
   EXPECT_EQ(second.exit.code, 0) << second.err;
-  EXPECT_THAT(second.out, testing::MatchesRegex("1500 tickets, 1500 logged, [5-8].. folded\n"));
+  EXPECT_THAT(second.out, testing::MatchesRegex("2501 tickets, 1501 logged, [5-8].. folded\n"));
   ASSERT_OK_AND_ASSIGN(const support::Finished third, run());
   EXPECT_EQ(third.exit.code, 0) << third.err;
-  EXPECT_THAT(third.out, testing::StartsWith("1501 tickets, 1501 logged"));
+  EXPECT_THAT(third.out, testing::StartsWith("2502 tickets, 1502 logged"));
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <charconv>
+#include <climits>
 
 #include "engine/store.h"
 
@@ -52,6 +53,8 @@ struct TicketRules {
   std::optional<std::uint16_t> version = {};
   std::optional<std::uint16_t> index_version = {};
   std::string digit_prefix = {};
+  int largest_amount = INT_MAX;  // The table of amounts refuses a larger one.
+  std::function<void(const Ticket& before)> on_fold = {};
 };
 
 // The events of a key add up, and one with a label replaces the last label.
@@ -93,9 +96,12 @@ struct Tickets {
   const std::shared_ptr<std::atomic<int>> folds = std::make_shared<std::atomic<int>>();
   const EventTable<Ticket> table{
       1, "tickets",
-      [is_strict = rules.is_strict, count = folds](
+      [is_strict = rules.is_strict, on_fold = rules.on_fold, count = folds](
           Ticket ticket, std::string_view payload) -> absl::StatusOr<Ticket> {
         ++*count;
+        if (on_fold) {
+          on_fold(ticket);
+        }
         if (is_strict && payload.starts_with("13 ")) {
           return absl::InvalidArgumentError("thirteen");
         }
@@ -120,7 +126,13 @@ struct Tickets {
         return digits;
       },
       rules.index_version};
-  const DerivedTable<Ticket> by_amount{table, "by-amount", AmountOf, AddUpTo20, Codec()};
+  const DerivedTable<Ticket> by_amount{
+      table, "by-amount", AmountOf,
+      [largest = rules.largest_amount](Ticket ticket, std::string_view payload) {
+        return Ticket::Of(payload).sum > largest ? absl::InvalidArgumentError("too large")
+                                                 : AddUpTo20(std::move(ticket), payload);
+      },
+      Codec()};
   const EventLog log{2, "log"};
   const DerivedTable<Ticket> log_by_amount{log, "log-by-amount", AmountOf, Add, Codec()};
   const StateTable<Ticket> secrets{3, "secrets", Ticket::Of, Codec()};
