@@ -22,7 +22,7 @@ constexpr char kOnDiskUsage[] = R"(usage: ./dev bench on-disk [--only PART] [FLA
 
   --only near     compare replays, starts, reads and writes; a key's events lie close together
   --only far      compare only the replay of a journal in which a key's events lie far apart
-  --only growth   compare a replay on disk with one of a tenth of the events, and none in memory
+  --only growth   compare such a replay on disk with one of a tenth of the events
   --events N      fill the journal of those three parts with N events (10,000,000)
   --cgroup DIR    run the processes of the part growth in that control group, to limit their memory
 
@@ -203,16 +203,16 @@ void CompareNearEvents(std::uint64_t keys, int rounds, DiskRows& rows) {
 void CompareFarEvents(std::uint64_t keys, int rounds, DiskRows& rows) {
   const DiskLedger ledger("far", keys, keys / 10);
   for (int round = 0; round < rounds; ++round) {
-    rows.Add({"a replay with a key's events far apart", "in memory", Measure::kTime, 4, 2},
+    rows.Add({"a replay with a key's events far apart", "in memory", Measure::kTime, 3, 2},
              ledger.OnEmptyDisk().at("processor"), ledger.InMemory().at("processor"));
   }
 }
 
 void CompareWithATenth(std::uint64_t keys, const std::string& cgroup, DiskRows& rows) {
   using enum Measure;
-  const Figures tenth = DiskLedger("tenth", keys / 10, kNearGap, cgroup)
+  const Figures tenth = DiskLedger("tenth", keys / 10, keys / 100, cgroup)
                             .OnEmptyDisk({"read", std::to_string(keys / 10)});
-  const DiskLedger ledger("growth", keys, kNearGap, cgroup);
+  const DiskLedger ledger("growth", keys, keys / 10, cgroup);
   const Figures all = ledger.OnEmptyDisk({"read", std::to_string(keys)});
   rows.Add({"peak megabytes of a replay", "512", kCount, 1}, all.at("megabytes"), 512);
   rows.Add({"peak megabytes of a replay", "a tenth of the events", kCount}, all.at("megabytes"),
