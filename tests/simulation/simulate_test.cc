@@ -244,6 +244,12 @@ TEST(ScriptedDisasterTest, KeepsAListedGenerationIfAnOlderBackupLosesALowerOneTo
   ExpectClean({"--script", "cluster backup cluster backup delete-cluster restore-2 restore-1"});
 }
 
+TEST(ScriptedDisasterTest, KeepsAListedWriteIfABackupHasCompactedItsOwnList) {
+  ExpectClean(
+      {"--script",
+       "cluster backup user restore-1 dismiss month wait backup cluster restore-1 restore-2"});
+}
+
 TEST(ScriptedDisasterTest, WaitsForTheOldPrimaryThatReturnsDuringARecovery) {
   ExpectClean(
       {"--seeds", "100", "--script", "cluster backup cluster backup interrupt-1 restore-2"});

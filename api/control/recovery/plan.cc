@@ -217,7 +217,12 @@ class WriteFinder {
   // The list of an earlier loss was lost too.
   void ExamineKept(const schemas::LostWrite& listed, const std::string&, const KeyDifference& d) {
     LostWrite write = LostWrite::From(listed);
-    if (IsObsolete(d, write) || IsInDirectory(write, *comparison_.now)) {
+    // The store cannot have compacted a listing of what was lost after the histories had parted.
+    const bool is_new_to_store = !d.now && d.rows.empty() &&
+                                 d.kept.value().position > differences_.common &&
+                                 comparison_.common.tx != engine::Tx::kBeforeFirst &&
+                                 comparison_.is_lost() && write.lost_at > comparison_.common.at;
+    if ((!is_new_to_store && IsObsolete(d, write)) || IsInDirectory(write, *comparison_.now)) {
       return;
     }
     // The store may have had the device, revoked it and removed it.
