@@ -39,6 +39,7 @@ constexpr char kOnDiskUsage[] = R"(usage: ./dev bench on-disk [--only PART] [FLA
 By default it runs all parts but growth. It exits with 1 if a median misses its must.
 )";
 
+constexpr char kShapesWorker[] = HALO_BENCH_FOLDER "/on_disk_shapes_worker";
 constexpr std::uint64_t kNearGap = 100;
 
 using Figures = std::map<std::string, double>;
@@ -231,9 +232,8 @@ class JournalOfTexts {
 
   Figures Run(bool is_on_disk, std::uint64_t rows, const std::string& step = "write") const {
     const auto cache = OrDie(support::PrivateDirectory::Make());
-    return FiguresOfWorker({HALO_BENCH_FOLDER "/on_disk_shapes_worker", url_,
-                            is_on_disk ? cache->path() : "", std::to_string(memory_mib_), part_,
-                            std::to_string(rows), step});
+    return FiguresOfWorker({kShapesWorker, url_, is_on_disk ? cache->path() : "",
+                            std::to_string(memory_mib_), part_, std::to_string(rows), step});
   }
 
  private:

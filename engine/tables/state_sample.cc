@@ -150,7 +150,7 @@ class StateSample {
 absl::StatusOr<bool> SampleFoldsAlike(const TableSpec& table, const RowSource& rows, Position last,
                                       Journal& journal, Deadline deadline) {
   StateSample sample(table, rows, journal, deadline);
-  const absl::Status checked = sample.Check(last);
+  absl::Status checked = sample.Check(last);
   if (checked.ok()) {
     Log(sample.keys() < sample.keys_left_out() ? Severity::kWarning : Severity::kInfo,
         "folded a sample of the states that another build has saved",

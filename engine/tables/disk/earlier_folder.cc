@@ -79,7 +79,7 @@ absl::Status EarlierFolder::ForEachRow(
       (*row)->index_keys.clear();
       (*row)->index_fault = absl::OkStatus();
     }
-    taken = row.ok() ? take(*std::move(row)) : row.status();
+    taken = row.ok() ? take(*row) : row.status();
     return taken.ok();
   };
   RETURN_IF_ERROR(base_->Walk({.slot = slot}, {}, {.forgets_rows = true}, visit));

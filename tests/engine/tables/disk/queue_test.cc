@@ -1,8 +1,7 @@
 // A scan skips the runs of entries that the layers above the disk hide.
 
-#include <random>
-
 #include "tests/engine/tables/disk/fixture.h"
+#include "tests/support/seeded_random.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -62,8 +61,8 @@ TEST_F(QueueOnDiskTest, AnOlderViewSkipsOnlyWhatItHides) {
 
 TEST_F(QueueOnDiskTest, ScansOverManyRunsGiveTheAnswersOfMemory) {
   const std::unique_ptr<Store> in_memory = OpenInMemory(tickets);
-  std::mt19937 random(7);  // NOLINT(cert-msc32-c,cert-msc51-cpp): it plays one fixed story.
-  const auto below = [&](int limit) { return static_cast<int>(random() % limit); };
+  support::SeededRandom random;
+  const auto below = [&](int limit) { return static_cast<int>(random.Below(limit)); };
   for (int round = 0; round < 30; ++round) {
     Take(below(kTickets - 30), below(30));
     const std::string key = KeyOfNumber(below(kTickets));
