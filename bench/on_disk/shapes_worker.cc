@@ -222,9 +222,12 @@ int RunPartOfTexts(const std::vector<std::string>& words) {
   const std::string& part = words.at(3);
   const std::uint64_t rows = std::stoull(words.at(4));
   const engine::OnDiskOptions budget{.memory = std::stoull(words[2]) << 20};
+  // The verification of a burst of writes runs in the background, and would count for later ones.
+  const bool times_single_writes = part == "queue" || part == "timers";
   auto store = OrDie(engine::Store::Open(
       words[0], texts.StreamsOf(part),
       {.snapshot_dir = cache,
+       .use_checkpoints = !times_single_writes,
        .on_disk = cache.empty() ? nullptr : engine::OnDisk({texts.table}, budget)}));
   TextsWorker worker(*store, texts);
   if (words.back() == "replay") {
