@@ -4,6 +4,7 @@
 #if __has_include(<rocksdb/advanced_cache.h>)
 #include <rocksdb/advanced_cache.h>
 #endif
+#include <rocksdb/perf_context.h>
 
 #include "engine/rocksdb/rocksdb_options.h"
 #include "engine/rocksdb/shared_rocksdb.h"
@@ -44,8 +45,17 @@ class RocksDbSnapshot final : public DiskSnapshot {
     options.total_order_seek = !options.prefix_same_as_start;
     return shared_->Use([&](rocksdb::DB& db) {
       const std::unique_ptr<rocksdb::Iterator> at(db.NewIterator(options));
+      const std::uint64_t& removed = rocksdb::get_perf_context()->internal_delete_skipped_count;
+      std::uint64_t removed_before = removed;
       how.descending ? at->SeekToLast() : at->Seek(begin);
-      while (at->Valid() && visit(at->key().ToStringView(), at->value().ToStringView())) {
+      for (std::size_t visited = 0;; ++visited) {
+        if (removed - removed_before >= kLongGap && how.long_gaps != nullptr) {
+          how.long_gaps->push_back(visited);
+        }
+        if (!at->Valid() || !visit(at->key().ToStringView(), at->value().ToStringView())) {
+          break;
+        }
+        removed_before = removed;
         how.descending ? at->Prev() : at->Next();
       }
       return at->status();  // Without this, a damaged file would look like the end.

@@ -107,7 +107,8 @@ class DueRows final : public RetriedWork {
       next_whole_scan_ = Deadline::After(kWholeScanInterval);
     }
     std::vector<DueRow> due;
-    const Range range = {.after = passed_.time, .after_row = passed_.key, .limit = page_of_due_};
+    // Most scans end at their first entry, so the disk reads no further one ahead.
+    const Range range = {.after = passed_.time, .after_row = passed_.key, .limit = 1};
     failed_.BeginScan({passed_.time, passed_.key + '\0'});
     const auto take = [&](const VisitedRow& entry) {
       if (const Timestamp time = TimeOfDueKey(entry.index_key); time > now) {

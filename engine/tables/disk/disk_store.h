@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <absl/functional/function_ref.h>
 #include <absl/status/statusor.h>
@@ -41,7 +42,11 @@ struct DiskScan {
   bool descending = false;
   bool has_one_filter_key = false;  // All its keys have the same FilterKeyOf, which is not empty.
   bool fills_cache = true;
+  // Optional. Whenever the scan has passed kLongGap removed keys in a row, it adds how many keys it
+  // had visited before them.
+  std::vector<std::size_t>* long_gaps = nullptr;
 };
+inline constexpr std::size_t kLongGap = 32;
 
 // Immutable and thread-safe. Its calls block.
 class DiskSnapshot {

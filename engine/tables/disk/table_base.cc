@@ -12,20 +12,43 @@ constexpr std::size_t kFirstPageKeys = 64;
 constexpr std::size_t kLargestPageKeys = 4096;
 constexpr std::size_t kLargestPageBytes = std::size_t{1} << 20;
 
+// Leaves those of `keys` that a scan in that direction meets after `key`.
+void KeepAfter(std::string_view key, bool descending, KeyInterval& keys) {
+  if (descending) {
+    keys.end = key;
+  } else {
+    keys.begin.assign(key).push_back('\0');
+  }
+}
+
 // The keys and values of one scan, in one buffer.
 class DiskPage {
  public:
+  // It adds the long gaps that it passes to `gaps`.
   absl::Status Read(const DiskSnapshot& disk, const KeyInterval& keys, DiskScan how,
-                    std::size_t limit) {
+                    std::size_t limit, KnownGaps& gaps) {
     bytes_.clear();
     ends_.assign(1, 0);
     is_full_ = false;
-    return disk.Scan(keys, how, [&](std::string_view key, std::string_view value) {
+    std::vector<std::size_t> long_gaps;
+    how.long_gaps = &long_gaps;
+    RETURN_IF_ERROR(disk.Scan(keys, how, [&](std::string_view key, std::string_view value) {
       ends_.push_back(bytes_.append(key).size());
       ends_.push_back(bytes_.append(value).size());
       is_full_ = size() == limit || bytes_.size() >= kLargestPageBytes;
       return !is_full_;
-    });
+    }));
+    for (const std::size_t visited : long_gaps) {
+      KeyInterval gap = keys;
+      if (visited > 0) {
+        KeepAfter(key(visited - 1), how.descending, gap);
+      }
+      if (visited < size()) {
+        KeepAfter(key(visited), !how.descending, gap);
+      }
+      gaps.Add(std::move(gap));
+    }
+    return absl::OkStatus();
   }
 
   bool is_full() const { return is_full_; }
@@ -94,9 +117,13 @@ absl::Status TableBase::Walk(TablePart part, OptionalIndexKey index_key, const R
   std::string own_index_key;
   for (std::size_t limit = std::clamp<std::size_t>(range.limit, 1, kFirstPageKeys); !keys.empty();
        limit = std::min(4 * limit, kLargestPageKeys)) {
+    const KeyInterval next = gaps_.TakePart(keys, range.descending);
+    if (next.empty()) {
+      break;
+    }
     status->reads.fetch_add(1, std::memory_order_relaxed);
     RETURN_IF_ERROR(
-        status->Note(page.Read(*disk, keys, walked.keys.ScanOf(index_key, range), limit)));
+        status->Note(page.Read(*disk, next, walked.keys.ScanOf(index_key, range), limit, gaps_)));
     for (std::size_t i = 0; i < page.size(); ++i) {
       const std::string_view key = walked.keys.Split(page.key(i), own_index_key);
       const auto load = [&] {
@@ -107,12 +134,10 @@ absl::Status TableBase::Walk(TablePart part, OptionalIndexKey index_key, const R
         return absl::OkStatus();
       }
     }
-    if (!page.is_full()) {
-      break;
+    if (page.is_full()) {
+      KeepAfter(page.key(page.size() - 1), range.descending, keys);
     }
-    const std::string last(page.key(page.size() - 1));
-    keys = walked.fences.Trim(range.descending ? KeyInterval{std::move(keys.begin), last}
-                                               : KeyInterval{last + '\0', std::move(keys.end)});
+    keys = walked.fences.Trim(std::move(keys));
   }
   return absl::OkStatus();
 }

@@ -5,6 +5,7 @@
 #include "engine/tables/disk/disk_keys.h"
 #include "engine/tables/disk/fences.h"
 #include "engine/tables/disk/folder_status.h"
+#include "engine/tables/disk/known_gaps.h"
 
 namespace engine::inline libhalo {
 
@@ -39,6 +40,8 @@ struct TableBase final : RowSource {
   absl::StatusOr<TableRowPtr> Decode(std::size_t slot, std::string_view key,
                                      std::string_view value) const;
   absl::StatusOr<TableRowPtr> FindIndexed(std::string_view key) const;
+
+  mutable KnownGaps gaps_;
 };
 
 }  // namespace engine::inline libhalo

@@ -52,6 +52,9 @@ class FakeDisk : public std::enable_shared_from_this<FakeDisk> {
   std::atomic<int> held = 0;
 
   std::atomic<std::size_t> largest_batch = 0;  // It counts changes.
+  // It is shorter than kLongGap, so that small tests have gaps too.
+  const std::size_t long_gap = 2;
+
   std::atomic<int> reads = 0;
   std::atomic<int> own_rows_put = 0;  // The rows of derived tables do not count.
   std::atomic<int> scanned_keys = 0;  // Removed keys count too, because a real scan passes them.
@@ -97,10 +100,17 @@ class FakeDisk : public std::enable_shared_from_this<FakeDisk> {
       RETURN_IF_ERROR(disk->BeginRead(*is_open));
       const std::size_t begin = tree.CountBefore(std::string_view(keys.begin));
       const std::size_t end = tree.CountBefore(std::string_view(keys.end));
+      std::size_t visited = 0;
+      std::size_t removed = 0;
       for (std::size_t i = begin; i < end; ++i) {
         const Entry& entry = **tree.Select(how.descending ? begin + end - 1 - i : i);
         ++disk->scanned_keys;
         EXPECT_TRUE(!how.has_one_filter_key || FilterKeyOf(entry.key) == FilterKeyOf(keys.begin));
+        removed = entry.value ? 0 : removed + 1;
+        if (removed == disk->long_gap && how.long_gaps != nullptr) {
+          how.long_gaps->push_back(visited);
+        }
+        visited += entry.value ? 1 : 0;
         if (entry.value && !visit(entry.key, *entry.value)) {
           break;
         }

@@ -48,6 +48,24 @@ TEST_F(QueueOnDiskTest, TakingTheNextRowReadsNoEarlierOneAgain) {
   }
 }
 
+// The entries before and after the removed ones keep the fences from leaving those out.
+TEST_F(QueueOnDiskTest, AScanPassesRemovedEntriesOnTheDiskOnlyOnce) {
+  Take(1, kTickets - 2);
+  ASSERT_OK(Open(tickets));
+  for (const bool descending : {false, true, false}) {
+    const Range waiting = {.prefix = "label", .descending = descending};
+    const auto count = [&](const Reader& state) {
+      int entries = 0;
+      state.Scan(tickets.by_label, waiting, [&](auto, auto, const Ticket&) { ++entries; });
+      return entries;
+    };
+    ASSERT_EQ(store->Query(count).value(), 2);
+    disk->scanned_keys = 0;
+    ASSERT_EQ(store->Query(count).value(), 2);
+    EXPECT_EQ(disk->scanned_keys, 2);
+  }
+}
+
 TEST_F(QueueOnDiskTest, AnOlderViewSkipsOnlyWhatItHides) {
   Take(0, 10);
   ASSERT_OK(store->Read([&](const Reader& state) {
