@@ -15,8 +15,8 @@
 namespace engine::inline libhalo {
 
 struct OnDiskOptions {
-  // The bytes that all these streams use together, at least 1 MiB. Half is a cache of their files,
-  // and half holds the rows that have changed.
+  // The bytes that all these streams use together, at least 1 MiB. They hold a cache of the
+  // files, and the rows that have changed.
   std::size_t memory = std::size_t{256} << 20;
 };
 

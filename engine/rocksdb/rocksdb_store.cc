@@ -138,7 +138,7 @@ class RocksDbStore final : public DiskStore {
 }  // namespace
 
 void UseRocksDb(DiskTables& tables) {
-  const std::shared_ptr<rocksdb::Cache> cache = NewRocksDbCache(tables.memory / 2);
+  const std::shared_ptr<rocksdb::Cache> cache = NewRocksDbCache(tables.memory / 8 * 3);
   tables.cached_bytes = [cache] { return cache->GetUsage(); };
   tables.open = [cache](const std::string& folder) -> absl::StatusOr<std::unique_ptr<DiskStore>> {
     ASSIGN_OR_RETURN(auto shared, SharedRocksDb::Open(cache, folder));

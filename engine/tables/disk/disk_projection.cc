@@ -12,8 +12,8 @@
 namespace engine::inline libhalo {
 namespace {
 
-// The layers have half of the memory. That holds the active layer, the frozen one and its batch.
-constexpr std::size_t kLayersInMemory = 6;
+// The active layer, the frozen one and its batch each have this part of the memory.
+constexpr std::size_t kLayersInMemory = 8;
 // A replay from the first record takes this part of the memory too, for its SeenKeys.
 constexpr std::size_t kFiltersInMemory = 8;
 constexpr std::size_t kLargestFilterBytes = std::size_t{64} << 20;
