@@ -54,29 +54,22 @@ std::pair<std::size_t, std::size_t> Fences::Around(const KeyInterval& keys) cons
   return {after_first - fences_.begin() - 1, after_last - fences_.begin() - 1};
 }
 
-absl::StatusOr<std::size_t> Fences::CountIn(std::size_t fence, const DiskSnapshot& disk,
-                                            const KeyInterval& keys, DiskScan how) const {
+absl::StatusOr<std::size_t> Fences::CountIn(std::size_t fence, const KeyInterval& keys,
+                                            CountKeys count_keys) const {
   const Fence& start = fences_[fence];
   if (start.keys == 0 || (keys.begin <= start.key && keys.end >= EndOf(fence))) {
     return start.keys;
   }
-  std::size_t count = 0;
-  RETURN_IF_ERROR(disk.Scan({std::max(keys.begin, start.key), std::min(keys.end, EndOf(fence))},
-                            how, [&count](std::string_view /*key*/, std::string_view /*value*/) {
-                              ++count;
-                              return true;
-                            }));
-  return count;
+  return count_keys({std::max(keys.begin, start.key), std::min(keys.end, EndOf(fence))});
 }
 
-absl::StatusOr<std::size_t> Fences::Count(const DiskSnapshot& disk, const KeyInterval& keys,
-                                          DiskScan how) const {
+absl::StatusOr<std::size_t> Fences::Count(const KeyInterval& keys, CountKeys count_keys) const {
   const auto [first, last] = Around(keys);
-  ASSIGN_OR_RETURN(const std::size_t in_first, CountIn(first, disk, keys, how));
+  ASSIGN_OR_RETURN(const std::size_t in_first, CountIn(first, keys, count_keys));
   if (first == last) {
     return in_first;
   }
-  ASSIGN_OR_RETURN(const std::size_t in_last, CountIn(last, disk, keys, how));
+  ASSIGN_OR_RETURN(const std::size_t in_last, CountIn(last, keys, count_keys));
   return in_first + (fences_[last].keys_before - fences_[first + 1].keys_before) + in_last;
 }
 

@@ -20,11 +20,13 @@ struct KeyChange {
 // Immutable and thread-safe. The calls that take a snapshot block, and fail as it does.
 class Fences {
  public:
+  using CountKeys = absl::FunctionRef<absl::StatusOr<std::size_t>(KeyInterval keys)>;
+
   // Reads the fences of these keys from the store.
   static absl::StatusOr<Fences> Load(const DiskSnapshot& disk, const KeyInterval& all);
 
-  absl::StatusOr<std::size_t> Count(const DiskSnapshot& disk, const KeyInterval& keys,
-                                    DiskScan how) const;
+  // It asks `count_keys` for the parts at both ends, and fails as that does.
+  absl::StatusOr<std::size_t> Count(const KeyInterval& keys, CountKeys count_keys) const;
   // Leaves out the empty intervals at both ends. A scan would walk over all their removed keys.
   KeyInterval Trim(KeyInterval keys) const;
   // Returns the last fence that is not after `rank`, with its key in the store.
@@ -52,8 +54,8 @@ class Fences {
   }
   // Returns the first and the last interval that `keys` touches. REQUIRES: it is not empty.
   std::pair<std::size_t, std::size_t> Around(const KeyInterval& keys) const;
-  absl::StatusOr<std::size_t> CountIn(std::size_t fence, const DiskSnapshot& disk,
-                                      const KeyInterval& keys, DiskScan how) const;
+  absl::StatusOr<std::size_t> CountIn(std::size_t fence, const KeyInterval& keys,
+                                      CountKeys count_keys) const;
   // Appends an interval with `total` keys after the changes, in pieces.
   absl::Status AppendSplit(const DiskSnapshot& disk, const KeyInterval& interval, std::size_t total,
                            std::span<const KeyChange> changes, std::size_t gap, DiskBatch& batch);

@@ -109,48 +109,63 @@ absl::StatusOr<TableRowPtr> TableBase::FindIndexed(std::string_view key) const {
   return row;
 }
 
-absl::Status TableBase::Walk(TablePart part, OptionalIndexKey index_key, const Range& range,
-                             Visit visit) const {
-  const Part& walked = PartOf(part);
-  KeyInterval keys = walked.fences.Trim(walked.keys.Select(index_key, range));
+absl::Status TableBase::ScanInPages(const Fences& fences, KeyInterval keys, DiskScan how,
+                                    std::size_t first_page_keys, DiskSnapshot::Visit visit) const {
+  keys = fences.Trim(std::move(keys));
   DiskPage page;
-  std::string own_index_key;
-  for (std::size_t limit = std::clamp<std::size_t>(range.limit, 1, kFirstPageKeys); !keys.empty();
+  for (std::size_t limit = first_page_keys; !keys.empty();
        limit = std::min(4 * limit, kLargestPageKeys)) {
-    const KeyInterval next = gaps_.TakePart(keys, range.descending);
+    const KeyInterval next = gaps_.TakePart(keys, how.descending);
     if (next.empty()) {
       break;
     }
     status->reads.fetch_add(1, std::memory_order_relaxed);
-    RETURN_IF_ERROR(
-        status->Note(page.Read(*disk, next, walked.keys.ScanOf(index_key, range), limit, gaps_)));
+    RETURN_IF_ERROR(status->Note(page.Read(*disk, next, how, limit, gaps_)));
     for (std::size_t i = 0; i < page.size(); ++i) {
-      const std::string_view key = walked.keys.Split(page.key(i), own_index_key);
-      const auto load = [&] {
-        return part.is_index ? FindIndexed(key) : Decode(part.slot, key, page.value(i));
-      };
-      const VisitedRow::Loader loader = load;
-      if (!visit({own_index_key, key, nullptr, &loader})) {
+      if (!visit(page.key(i), page.value(i))) {
         return absl::OkStatus();
       }
     }
     if (page.is_full()) {
-      KeepAfter(page.key(page.size() - 1), range.descending, keys);
+      KeepAfter(page.key(page.size() - 1), how.descending, keys);
     }
-    keys = walked.fences.Trim(std::move(keys));
+    keys = fences.Trim(std::move(keys));
   }
   return absl::OkStatus();
+}
+
+absl::Status TableBase::Walk(TablePart part, OptionalIndexKey index_key, const Range& range,
+                             Visit visit) const {
+  const Part& walked = PartOf(part);
+  std::string own_index_key;
+  const auto visit_saved = [&](std::string_view saved_key, std::string_view value) {
+    const std::string_view key = walked.keys.Split(saved_key, own_index_key);
+    const auto load = [&] {
+      return part.is_index ? FindIndexed(key) : Decode(part.slot, key, value);
+    };
+    const VisitedRow::Loader loader = load;
+    return visit({own_index_key, key, nullptr, &loader});
+  };
+  return ScanInPages(walked.fences, walked.keys.Select(index_key, range),
+                     walked.keys.ScanOf(index_key, range),
+                     std::clamp<std::size_t>(range.limit, 1, kFirstPageKeys), visit_saved);
 }
 
 absl::StatusOr<std::size_t> TableBase::Count(TablePart part, OptionalIndexKey index_key,
                                              std::string_view prefix) const {
   const Part& counted = PartOf(part);
   const Range range{.prefix = std::string(prefix)};
-  status->reads.fetch_add(1, std::memory_order_relaxed);
-  absl::StatusOr<std::size_t> count = counted.fences.Count(
-      *disk, counted.keys.Select(index_key, range), counted.keys.ScanOf(index_key, range));
-  RETURN_IF_ERROR(status->Note(count.status()));
-  return count;
+  const auto count_keys = [&](KeyInterval keys) -> absl::StatusOr<std::size_t> {
+    std::size_t count = 0;
+    const auto add = [&count](std::string_view /*key*/, std::string_view /*value*/) {
+      ++count;
+      return true;
+    };
+    RETURN_IF_ERROR(ScanInPages(counted.fences, std::move(keys),
+                                counted.keys.ScanOf(index_key, range), kLargestPageKeys, add));
+    return count;
+  };
+  return counted.fences.Count(counted.keys.Select(index_key, range), count_keys);
 }
 
 Landmark TableBase::LandmarkBefore(std::size_t slot, std::size_t rank) const {

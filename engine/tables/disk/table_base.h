@@ -36,6 +36,10 @@ struct TableBase final : RowSource {
   std::vector<Part> indexes;
 
  private:
+  // Visits the keys and their values until `visit` returns false, and skips the known gaps. Unlike
+  // the visit of a DiskSnapshot, this one may block.
+  absl::Status ScanInPages(const Fences& fences, KeyInterval keys, DiskScan how,
+                           std::size_t first_page_keys, DiskSnapshot::Visit visit) const;
   const Part& PartOf(TablePart part) const { return (part.is_index ? indexes : tables)[part.slot]; }
   absl::StatusOr<TableRowPtr> Decode(std::size_t slot, std::string_view key,
                                      std::string_view value) const;

@@ -28,6 +28,15 @@ class FencesTest : public testing::Test {
     ASSERT_OK(store->Write(batch));
   }
 
+  std::size_t Count(const Fences& fences, const KeyInterval& keys) {
+    const auto count_keys = [this](const KeyInterval& part) {
+      const auto count = std::distance(model.lower_bound(part.begin), model.lower_bound(part.end));
+      counted_keys += count;
+      return count;
+    };
+    return fences.Count(keys, count_keys).value();
+  }
+
   static constexpr std::size_t kGap = 4;
   const KeyInterval all = KeysWithPrefix("p");
   const std::unique_ptr<support::PrivateDirectory> folder =
@@ -35,6 +44,7 @@ class FencesTest : public testing::Test {
   const std::shared_ptr<FakeDisk> disk = std::make_shared<FakeDisk>();
   const std::unique_ptr<DiskStore> store = disk->Open(folder->path()).value();
   std::set<std::string> model;
+  std::size_t counted_keys = 0;
 };
 
 TEST_F(FencesTest, EveryCountIsRight) {
@@ -53,9 +63,9 @@ TEST_F(FencesTest, EveryCountIsRight) {
       const KeyInterval asked{KeyAt(begin), KeyAt(begin + 1 + random.Below(200))};
       const auto expected =
           std::distance(model.lower_bound(asked.begin), model.lower_bound(asked.end));
-      ASSERT_EQ(fences.Count(*store->Snapshot(), asked, {}).value(), expected);
+      ASSERT_EQ(Count(fences, asked), expected);
     }
-    ASSERT_EQ(fences.Count(*store->Snapshot(), all, {}).value(), model.size());
+    ASSERT_EQ(Count(fences, all), model.size());
   }
 }
 
@@ -66,9 +76,8 @@ TEST_F(FencesTest, ACountReadsOnlyTheIntervalsAtItsEnds) {
   }
   Toggle(keys);
   const Fences fences = Fences::Load(*store->Snapshot(), all).value();
-  disk->scanned_keys = 0;
-  EXPECT_EQ(fences.Count(*store->Snapshot(), {KeyAt(1), KeyAt(999)}, {}).value(), 998);
-  EXPECT_LE(disk->scanned_keys, 4 * kGap);
+  EXPECT_EQ(Count(fences, {KeyAt(1), KeyAt(999)}), 998);
+  EXPECT_LE(counted_keys, 4 * kGap);
 }
 
 }  // namespace

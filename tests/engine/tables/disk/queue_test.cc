@@ -66,6 +66,24 @@ TEST_F(QueueOnDiskTest, AScanPassesRemovedEntriesOnTheDiskOnlyOnce) {
   }
 }
 
+// All entries lie between two fences, as those of a short queue do.
+TEST_F(QueueOnDiskTest, ACountPassesRemovedEntriesOnTheDiskOnlyOnce) {
+  setup.fence_gap = kTickets;
+  cache += "-with-one-fence";
+  ASSERT_OK(Open(tickets));
+  ASSERT_OK(Open(tickets));
+  Take(1, kTickets - 2);
+  ASSERT_OK(Open(tickets));
+  const auto count = [&](const Reader& state) {
+    return state.CountPrefix(tickets.by_label, "label");
+  };
+  disk->scanned_keys = 0;
+  ASSERT_EQ(store->Query(count).value(), 2);
+  ASSERT_EQ(disk->scanned_keys.exchange(0), kTickets);
+  ASSERT_EQ(store->Query(count).value(), 2);
+  EXPECT_EQ(disk->scanned_keys, 2);
+}
+
 TEST_F(QueueOnDiskTest, AnOlderViewSkipsOnlyWhatItHides) {
   Take(0, 10);
   ASSERT_OK(store->Read([&](const Reader& state) {
