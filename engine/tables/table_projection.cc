@@ -155,12 +155,13 @@ absl::Status TableProjection::ApplyToDerived(const Record& record) {
   return absl::OkStatus();
 }
 
-absl::Status TableProjection::ApplyToOwn(const Record& record, bool follows_record) {
-  ASSIGN_OR_RETURN(const TableRow* row, FoldOwn(record, follows_record));
+absl::StatusOr<const TableRow*> TableProjection::ApplyToOwn(const Record& record,
+                                                            bool follows_record) {
+  ASSIGN_OR_RETURN(const TableRow* row, FoldOwn(record, nullptr, follows_record));
   for (std::size_t slot = 1; row != nullptr && slot < tables_.size(); ++slot) {
     StopDerived(slot, record.position, row->fault);
   }
-  return absl::OkStatus();
+  return row;
 }
 
 void TableProjection::TakeTreesOfImage() {
@@ -203,7 +204,7 @@ absl::Status TableProjection::Fold(const Record& record, bool folds_own) {
   }
   absl::Status fault;
   if (definition().spec.keyed && folds_own) {
-    ASSIGN_OR_RETURN(const TableRow* row, FoldOwn(record));
+    ASSIGN_OR_RETURN(const TableRow* row, FoldOwn(record, observer_));
     fault = row == nullptr ? absl::OkStatus() : row->fault;
   }
   for (std::size_t slot = 1; slot < tables_.size(); ++slot) {
@@ -230,14 +231,16 @@ void TableProjection::StopDerived(std::size_t slot, Position position, const abs
   }
 }
 
-absl::StatusOr<const TableRow*> TableProjection::FoldOwn(const Record& record, bool is_unshared) {
+absl::StatusOr<const TableRow*> TableProjection::FoldOwn(const Record& record,
+                                                         const RowObserver& observer,
+                                                         bool is_unshared) {
   const TableRow* const own = tables_.front().Find(record.key);
   ASSIGN_OR_RETURN(const TableRowPtr before, RowBefore(0, own, record.key));
   ASSIGN_OR_RETURN(TableRowPtr after,
                    RowAfter(before.get(), record, is_unshared || IsUnshared(before.get())));
   const TableRow* const row = after.get();
-  if (observer_ && row != nullptr) {
-    observer_(table().stream, *row, record, own == nullptr);
+  if (observer && row != nullptr) {
+    observer(table().stream, *row, record, own == nullptr);
   }
   Replace(before.get(), std::move(after));
   return row;

@@ -49,9 +49,10 @@ class TableProjection final : public ProjectionWithModels {
   void AddRow(std::size_t slot, TableRowPtr row);
   // These two are the halves of Apply. The first takes all records in their order. The second takes
   // them later, and needs the order only within a key. `follows_record` says that the last call
-  // here was for the same key. After an error, Reset.
+  // here was for the same key. It returns the new row, which the observer does not get. After an
+  // error, Reset.
   absl::Status ApplyToDerived(const Record& record);
-  absl::Status ApplyToOwn(const Record& record, bool follows_record);
+  absl::StatusOr<const TableRow*> ApplyToOwn(const Record& record, bool follows_record);
   void SetRowObserver(RowObserver observer) { observer_ = std::move(observer); }
   // Gives the changed rows their index entries now, and not only in the next image.
   void SettleIndexes();
@@ -67,7 +68,8 @@ class TableProjection final : public ProjectionWithModels {
   absl::Status Fold(const Record& record, bool folds_own = true);
   void StopDerived(std::size_t slot, Position position, const absl::Status& why);
   // Returns the key's new row, or null after a tombstone.
-  absl::StatusOr<const TableRow*> FoldOwn(const Record& record, bool is_unshared = false);
+  absl::StatusOr<const TableRow*> FoldOwn(const Record& record, const RowObserver& observer,
+                                          bool is_unshared = false);
   absl::Status FoldDerived(std::size_t slot, const Record& event);
   // Returns `own`, the key's row in this layer. If that is null, it hides and returns a lower one.
   absl::StatusOr<TableRowPtr> RowBefore(std::size_t slot, const TableRow* own,

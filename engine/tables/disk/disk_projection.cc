@@ -21,10 +21,11 @@ constexpr std::size_t kLargestFilterBytes = std::size_t{64} << 20;
 constexpr std::size_t kSortersInMemory = 16;
 // This estimates what a row takes in a layer, apart from its key, its state and its index entries.
 constexpr std::size_t kBytesOfRow = 400;
-// The index entries of a row are known only once it is settled. That happens in steps of about this
-// part of a layer, after a first small one.
-constexpr std::size_t kStepsOfLayer = 8;
-constexpr std::size_t kFirstStepsOfLayer = 256;
+// This estimates what an event adds to a state apart from its payload, such as its time.
+constexpr std::size_t kBytesOfEvent = 64;
+// The index entries of a row are known only once it is settled. That happens in steps of this part
+// of a layer, which is small because the next rows may have hundreds of entries each.
+constexpr std::size_t kStepsOfLayer = 128;
 
 std::size_t ShareOfMemory(const TableSpec& table) {
   return table.disk->memory / table.disk->streams.size();
@@ -214,14 +215,22 @@ class DiskProjection final : public ProjectionWithModels {
   absl::Status Drain() {
     Log(Severity::kInfo, "folding the sorted records of a table",
         {{"stream", table_->stream.name()}, {"position", Raw(place_.cursor.position)}});
-    const auto before_key = [this] {
+    const TableRow* folded = nullptr;  // It is weighed once it has all its records.
+    const auto fold = [&](const Record& record, bool follows_record) -> absl::Status {
+      ASSIGN_OR_RETURN(folded, layers_.ApplyToOwn(record, follows_record));
+      return absl::OkStatus();
+    };
+    const auto before_key = [&] {
+      if (folded != nullptr) {
+        Weigh(table_->stream, *std::exchange(folded, nullptr), Record(), /*is_first=*/true);
+      }
       TakeNewBase(/*waits=*/false);
       return IsFull() ? Freeze(/*has_all_rows=*/false) : Fault();
     };
-    RETURN_IF_ERROR(std::move(*deferred_)
-                        .Drain({before_key, std::bind_front(&DiskProjection::AddRow, this, 0),
-                                std::bind_front(&TableProjection::ApplyToOwn, &layers_)},
-                               deferring_.cancelled));
+    RETURN_IF_ERROR(
+        std::move(*deferred_)
+            .Drain({before_key, std::bind_front(&DiskProjection::AddRow, this, 0), fold},
+                   deferring_.cancelled));
     deferred_ = nullptr;
     RETURN_IF_ERROR(Freeze());
     TakeNewBase(/*waits=*/true);
@@ -288,12 +297,10 @@ class DiskProjection final : public ProjectionWithModels {
 
   std::size_t LayerBytes() const { return layer_bytes_ + layers_.bytes_beside_rows(); }
 
-  // The more entries the layer's rows have brought, the fewer rows does the next step have.
   void SettleIfDue() {
-    if (layer_bytes_ > settled_bytes_ + step_bytes_) {
+    if (layer_bytes_ > settled_bytes_ + max_layer_bytes_ / kStepsOfLayer) {
       layers_.SettleIndexes();
       settled_bytes_ = layer_bytes_;
-      step_bytes_ = max_layer_bytes_ / kStepsOfLayer / (LayerBytes() / layer_bytes_);
     }
   }
 
@@ -309,7 +316,7 @@ class DiskProjection final : public ProjectionWithModels {
   // A state is taken to be twice as large as its saved bytes, and so is what each payload adds.
   void Weigh(const Stream& table, const TableRow& row, const Record& record, bool is_first) {
     if (!is_first || !row.fault.ok()) {
-      layer_bytes_ += 2 * record.payload.size();
+      layer_bytes_ += kBytesOfEvent + 2 * record.payload.size();
       return;
     }
     layer_bytes_ += kBytesOfRow + row.key.size();
@@ -354,7 +361,6 @@ class DiskProjection final : public ProjectionWithModels {
   SavedStream place_;              // It is that of the last record.
   std::size_t layer_bytes_ = 0;    // It counts only the layer's own rows.
   std::size_t settled_bytes_ = 0;  // So many of those are known to have their index entries.
-  std::size_t step_bytes_ = max_layer_bytes_ / kFirstStepsOfLayer;
   std::uint64_t layer_records_ = 0;
   bool has_base_ = false;  // The layers lie on the folder's base, and may be flushed.
   bool is_replaying_ = false;

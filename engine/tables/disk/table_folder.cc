@@ -67,7 +67,7 @@ absl::StatusOr<SavedPlace> TableFolder::Open(Projection::IsUsable is_usable) {
     return place;
   }
   if (!GUARD("disk.same-functions", place->functions == functions_)) {
-    return OpenEmpty("a function had refused a record, or a replay or a copy had ended early");
+    return OpenEmpty("a replay or a copy had ended early, or a function had refused a record");
   }
   return KeepIfUsable(*std::move(place), is_usable);
 }

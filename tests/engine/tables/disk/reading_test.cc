@@ -128,6 +128,40 @@ TEST_F(OnDiskTest, EachIndexEntryCountsTowardsAFullLayer) {
 
   add_one_to_all();
   EXPECT_THAT(disk->largest_batch.exchange(0), has_small_flushes) << "hidden entries";
+
+  ASSERT_OK(Fill(*store, tickets, 2000));
+  ASSERT_OK(Fill(*store, tickets, 2000));
+  for (int i = 2000; i < 2300; i += 10) {
+    ASSERT_OK(Fill(*store, tickets, 10, i));
+  }
+  store.reset();
+  std::filesystem::remove_all(cache);
+  disk->largest_batch = 0;
+  open();
+  EXPECT_THAT(disk->largest_batch.load(), has_small_flushes) << "after rows without entries";
+}
+
+// A layer of 1 MiB has room for about 50 of the final states, and for 400 of the first.
+TEST_F(OnDiskTest, AReplayWeighsAStateThatGrowsByMoreThanItsEvents) {
+  const EventTable<Ticket> histories(
+      1, "histories",
+      [](Ticket ticket, std::string_view /*event*/) {
+        ticket.label.append(1000, 'x');
+        return ticket;
+      },
+      tickets.Codec());
+  ASSERT_OK_AND_ASSIGN(store, Store::Open(url, {histories}));
+  for (int write = 0; write < 60; ++write) {
+    Changes changes;
+    for (int i = 0; i < 100; ++i) {
+      changes.push_back(histories.Append(KeyOfNumber(write % 6 * 100 + i), "+"));
+    }
+    ASSERT_OK(Commit(*store, changes));
+  }
+  const auto tables = std::make_shared<DiskTables>(*OnDisk({histories}, {.memory = 8 << 20}));
+  disk->UseFor(*tables);
+  ASSERT_OK(Store::Open(url, {histories}, {.snapshot_dir = cache, .on_disk = tables}));
+  EXPECT_THAT(disk->largest_batch.load(), testing::AllOf(testing::Gt(25), testing::Lt(100)));
 }
 
 // A guess lives for 50 ms, and a write of thousands of rows takes longer.
