@@ -214,10 +214,10 @@ TEST_F(StreamCheckpointTest, TheNextWriterGoesOnInALongStreamUntilTheNextReading
     return HasFault();
   };
   ASSERT_FALSE(finds_damage(0));
-  EXPECT_FALSE(finds_damage(200));
+  EXPECT_FALSE(finds_damage(199));
   const VerifiedPart saved = store.ReadVerifiedPart(kThings).value().value_or(VerifiedPart());
   EXPECT_TRUE(finds_damage(201));
-  EXPECT_TRUE(finds_damage(200)) << "a stream with a fault is read from its start";
+  EXPECT_TRUE(finds_damage(199)) << "a stream with a fault is read from its start";
 
   const StreamCursor of_other_history = {kThings, saved.cursor.position, Digest{1}};
   for (const VerifiedPart& unfit : {VerifiedPart{saved.cursor, SystemClock().Now()},
