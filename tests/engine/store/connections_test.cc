@@ -39,12 +39,19 @@ TEST(StoreConnectionsTest, SixteenProcessesWithSubscribersAndJobsFitTheDefaultsO
   const auto cluster = support::PostgresCluster::Start({.settings = {{"fsync", "off"}}}).value();
   ASSERT_OK(cluster->CreateRole("service"));
   ASSERT_OK(support::Sql(cluster->Url("postgres"), "create database shop owner service"));
+  Answers delivered;
   std::vector<std::unique_ptr<Store>> stores;
   std::vector<std::unique_ptr<Job>> jobs;
-  Answers delivered;
   for (int i = 0; i < 16; ++i) {
-    ASSERT_OK_AND_ASSIGN(stores.emplace_back(),
-                         Store::Open(cluster->Url("shop", "service"), {kAccounts, kNotes}));
+    // The processes that have just started still have a seventh connection.
+    absl::StatusOr<std::unique_ptr<Store>> opened;
+    support::WaitFor(
+        [&] {
+          opened = Store::Open(cluster->Url("shop", "service"), {kAccounts, kNotes});
+          return !absl::IsUnavailable(opened.status());
+        },
+        support::Soon());
+    ASSERT_OK_AND_ASSIGN(stores.emplace_back(), std::move(opened));
     Store& store = *stores.back();
     jobs.push_back(store.RunOutbox("mail", kAccounts, SendNowhere).value());
     store.NextAsync(kNotes, {}, std::chrono::minutes(5), delivered.NewCallback());
