@@ -218,6 +218,14 @@ TEST_F(ResumingTest, AFolderWithAStoppedKeyIsFlushedButNotReused) {
   EXPECT_EQ(Restart(Tickets({.version = 1, .index_version = 2})), 201) << "nor is it copied";
 }
 
+// Unlike a stopped key, it leaves no mark in the rows.
+TEST_F(ResumingTest, AFolderWithAStoppedDerivedTableIsNotCopied) {
+  support::ExpectErrorLogs();
+  ASSERT_OK(Commit(*OpenInMemory(tickets), {tickets.Append("a", 1), tickets.Append("b", 13)}));
+  ASSERT_OK(Open(Tickets({.version = 1, .index_version = 1, .largest_amount = 5})));
+  EXPECT_EQ(Restart(Tickets({.version = 1, .index_version = 2})), 2);
+}
+
 TEST_F(ResumingTest, DamageBeforeTheFoldersPlaceIsFoundAndStopsTheStream) {
   support::ExpectErrorLogs();
   ASSERT_OK(Open(tickets));
