@@ -119,6 +119,18 @@ TEST_F(PoolTest, ConnectionsThatWereIdleForTooLongAreClosed) {
       Soon()));
 }
 
+// Each beat sets this time anew, so it comes only after a silence.
+TEST_F(PoolTest, AConnectionIsNotUsedFromTheTimeOfItsRetirementOn) {
+  Take(Lane::kCommit);
+  pool().RetireConnectionsAt(SystemClock().SinceBoot() + std::chrono::hours(1));
+  Take(Lane::kCommit);
+  EXPECT_EQ(options_.stats->connects, 1U);
+  pool().RetireConnectionsAt(SystemClock().SinceBoot());
+  Take(Lane::kCommit);
+  Take(Lane::kCommit);
+  EXPECT_EQ(options_.stats->connects, 2U);
+}
+
 TEST_F(PoolTest, AnOldConnectionIsNotUsedAgain) {
   options_.conn_max_lifetime = std::chrono::nanoseconds(1);
   Take(Lane::kShared);
