@@ -43,10 +43,11 @@ class ErasuresTest : public LibraryTest {
   bool ComesToHave(const std::vector<std::string>& persons) const {
     return support::WaitFor([&] { return Persons() == persons; }, support::Soon());
   }
-  bool JournalLoses(const std::string& key) const {
+  bool JournalLoses(const std::string& key) const { return JournalAtLoses(url, key); }
+  static bool JournalAtLoses(const std::string& where, const std::string& key) {
     const std::string count =
         "select count(*) from halo_journal where position('\\x" + ToHex(key) + "' in record) > 0";
-    return support::WaitFor([&] { return support::SqlValue(url, count).value() == "0"; },
+    return support::WaitFor([&] { return support::SqlValue(where, count).value() == "0"; },
                             support::Soon(), std::chrono::milliseconds(50));
   }
 
@@ -100,6 +101,31 @@ TEST_F(ErasuresTest, AProcessThatOnlySawAnErasureRepeatsIt) {
   Restore("backup");
   EXPECT_TRUE(JournalLoses(key));
   EXPECT_THAT(Persons(), ElementsAre("b"));
+}
+
+// A recovery to a point in time begins a new timeline, as a promotion does.
+TEST_F(ErasuresTest, AnErasureIsRepeatedAfterABaseBackupIsPutBack) {
+  support::ExpectErrorLogs();
+  const auto server = support::PostgresCluster::Start({.settings = {{"fsync", "off"}}}).value();
+  for (const bool has_new_timeline : {false, true}) {
+    SCOPED_TRACE(has_new_timeline);
+    const std::string shop = server->CreateDatabase(has_new_timeline ? "new" : "same").value();
+    store = Store::Open(shop, {keys, kNotes}).value();
+    Add(*store, {"a", "b"});
+    const std::string key = store->Read(keys, "a").value();
+    ASSERT_OK_AND_ASSIGN(const auto backup, support::PostgresCluster::Restore(*server));
+    ASSERT_OK(Commit(*store, {keys.Erase("a")}));
+    if (has_new_timeline) {
+      ASSERT_OK(backup->Demote());
+      ASSERT_OK(backup->Promote());
+    }
+    ASSERT_OK(server->Stop(support::StopMode::kFast));
+    ASSERT_OK(server->TakeDataOf(*backup));
+    ASSERT_OK(server->StartAgain());
+    EXPECT_TRUE(JournalAtLoses(shop, key));
+    EXPECT_THAT(Persons(), ElementsAre("b"));
+    store.reset();
+  }
 }
 
 TEST_F(ErasuresTest, ARestartedProcessNeverShowsTheKeyAndNamesTheLoss) {
