@@ -71,7 +71,7 @@ TEST_F(QueueOnDiskTest, ACountPassesRemovedEntriesOnTheDiskOnlyOnce) {
   setup.fence_gap = kTickets;
   cache += "-with-one-fence";
   ASSERT_OK(Open(tickets));
-  ASSERT_OK(Open(tickets));
+  ASSERT_OK(Open(tickets));  // Closing the store flushes what it has replayed.
   Take(1, kTickets - 2);
   ASSERT_OK(Open(tickets));
   const auto count = [&](const Reader& state) {

@@ -12,6 +12,26 @@ namespace {
 
 namespace fs = std::filesystem;
 
+TEST_F(RocksDbTest, AScanReportsWhereItHasPassedManyRemovedKeys) {
+  const auto files = OnDisk({tickets.table})->open(directory->path()).value();
+  DiskBatch all;
+  DiskBatch removals;
+  for (int i = 0; i < 100; ++i) {
+    all.push_back({DiskChange::Kind::kPut, KeyOfNumber(i)});
+    if (i >= 2 && i < 99) {
+      removals.push_back({DiskChange::Kind::kRemove, KeyOfNumber(i)});
+    }
+  }
+  ASSERT_OK(files->Write(all));
+  ASSERT_OK(files->Write(removals));
+  for (const bool descending : {false, true}) {
+    std::vector<std::size_t> gaps;
+    ASSERT_OK(files->Snapshot()->Scan({"k", "l"}, {.descending = descending, .long_gaps = &gaps},
+                                      [](std::string_view, std::string_view) { return true; }));
+    EXPECT_THAT(gaps, testing::ElementsAre(descending ? 1 : 2));
+  }
+}
+
 TEST_F(RocksDbTest, NoDamagedFileGivesAWrongAnswer) {
   support::ExpectErrorLogs();
   support::SeededRandom random;
