@@ -14,7 +14,7 @@ namespace engine::inline libhalo {
 
 struct DiskTables {
   std::vector<Stream> streams;
-  // Half of it is for the cache, which the stores that `open` returns share.
+  // A part of it is for the cache, which the stores that `open` returns share.
   std::size_t memory = 0;
   // It makes a store in an empty folder.
   std::function<absl::StatusOr<std::unique_ptr<DiskStore>>(const std::string& folder)> open;
