@@ -129,6 +129,9 @@ benchmarks += executable('read_models_bench', files('read_models.cc'), dependenc
 benchmarks += executable('import_bench', files('import.cc', 'targets/table.cc'),
   dependencies: [postgres_support_dep, store_dep], override_options: quick_to_compile)
 
+benchmarks += executable('outbox_bench', files('outbox.cc', 'targets/table.cc'),
+  dependencies: [postgres_support_dep, store_dep], override_options: quick_to_compile)
+
 on_disk_worker = executable('on_disk_worker', files('on_disk/worker.cc'),
   dependencies: on_disk_dep, override_options: quick_to_compile)
 on_disk_shapes_worker = executable('on_disk_shapes_worker', files('on_disk/shapes_worker.cc'),

@@ -23,7 +23,11 @@ struct JobHealth {
   std::optional<std::uint64_t> lag = {};
   // How the last attempt ended. Each call of Health fetches other processes' errors for the next.
   absl::Status last_error = absl::OkStatus();
-  bool is_paused = false;  // It waits for `halo jobs resume`, and nobody leads it meanwhile.
+  bool is_paused = false;    // It waits for `halo jobs resume`, and nobody leads it meanwhile.
+  std::uint64_t parked = 0;  // These events wait for Store::RetryParked.
+  // For how long the oldest due row has been due, or zero. Only a job of RunWhenDue has this, in
+  // the processes that have started it.
+  std::optional<Duration> overdue = {};
 };
 
 // A key whose record a function has refused (StoreOptions::stops_only_bad_keys). An empty key

@@ -34,13 +34,20 @@ struct JobOptions {
   // After a failure a job pauses for about half a second, and twice as long after each further one,
   // up to this time. It must be 1 ms to 1 day.
   Duration longest_pause = std::chrono::seconds(30);
-  // After so many failures of one event in one process, the job appends a ParkedEvent to `parked`,
-  // and goes on with the next event. By default it never does.
+  // After so many failures of one event in one process, the job parks it and goes on. By default it
+  // never does. The later events of its key are parked behind it, until Store::RetryParked. The job
+  // appends a ParkedEvent to `parked` for each.
   int park_after = 0;
   std::optional<EventLog> parked = {};
   // A job without a checkpoint takes that of the job with this name, which then waits. It takes its
   // place back once no process has run this one for 20 seconds.
   std::string former_name = {};
+  // An outbox whose function takes one event sends the events of so many keys at once, 1 to 1,000.
+  // Each key's stay in order, and so do those without a key. The function must be thread-safe then.
+  int parallel_keys = 1;
+  // It is stored with the changes of SubscribeAsLeader and RunWhenDue, as WriteOptions::metadata
+  // is.
+  Metadata metadata = {};
 };
 
 struct ParkedEvent {
@@ -51,12 +58,13 @@ struct ParkedEvent {
   std::string job;
   std::string stream;
   Checkpoint before;  // A subscription from here begins with the event.
-  // The code, such as UNAVAILABLE. The text could name a person, so only the log has it.
+  // The code, such as UNAVAILABLE. The text could name a person, so only the log has it. It is
+  // BEHIND for an event that follows a parked one of its key.
   std::string error;
 };
 
 // A job's function can return this instead of `failure`, to choose the pause before its next
-// attempt. That lasts at most a day.
+// attempt. That lasts at least as long as after a first failure, and at most a day.
 absl::Status RetryAfter(Duration pause, absl::Status failure);
 
 // The function of an outbox takes a page if it can, as one whose parameter is `const auto&` does.

@@ -364,11 +364,16 @@ class Store {
   absl::StatusOr<Checkpoint> JobCheckpoint(const std::string& name, const Stream& events);
   void JobCheckpointAsync(std::string name, const Stream& events,
                           Callback<absl::StatusOr<Checkpoint>> done);
-  // Moves that job past one event, and leaves its place in its other streams. Fails as ResetJob
-  // does, and with kFailedPrecondition unless the event is the job's next one in this stream.
+  // Makes that job give up one event: a parked one, or its next one in this stream. Fails as
+  // ResetJob does, and with kFailedPrecondition for any other event.
   absl::Status SkipEvent(const std::string& name, const Stream& events, Position event);
   void SkipEventAsync(std::string name, const Stream& events, Position event,
                       Callback<absl::Status> done);
+
+  // Makes that job try each of its parked events once more, in order and before it goes on. One
+  // that fails stays parked, with its key's later ones. It returns how many are parked, and does
+  // not wait for the job. Fails as ResetJob does.
+  absl::StatusOr<std::uint64_t> RetryParked(const std::string& name, std::vector<Stream> events);
 
   // These five work on several streams, whose events come in the order of a MergedSubscription.
   // The lease is `NAME/A.B`, with the streams' names in the order of their numbers. The job keeps

@@ -7,6 +7,7 @@
 #include "engine/runtime/metrics.h"
 #include "engine/store/call.h"
 #include "engine/store/core.h"
+#include "engine/store/jobs/event_marks.h"
 #include "engine/store/jobs/job_pause.h"
 #include "engine/store/jobs/stored_checkpoint.h"
 #include "engine/store/own_streams.h"
@@ -46,6 +47,9 @@ void AddLagsAndPauses(const StoreCore& core, const View& view,
     }
   }
   for (const TableRowPtr& row : checkpoints) {
+    if (IsEventMark(row->key)) {
+      break;
+    }
     if (!listed.contains(row->key) && !IsMarkOfRenaming(row->state.get()) &&
         !StreamsOfLease(catalogue, row->key).empty()) {
       jobs.try_emplace(row->key);
@@ -65,6 +69,7 @@ void AddLagsAndPauses(const StoreCore& core, const View& view,
       const std::uint64_t end = Raw(view.Find(stream)->position);
       lag += end - std::min(end, done == nullptr ? 0 : Raw(done->position()));
       is_subscriber = is_subscriber || done != nullptr;
+      job.parked += CountParked(view, key);
       names.push_back(key);
     }
     job.is_paused = job.is_paused || HasPause(view, names);
@@ -212,6 +217,12 @@ void AddOwnMetrics(StoreCore& core, const StoreHealth& health, Samples& metrics)
                   job.is_paused ? 1 : 0, labels);
     if (job.lag) {
       metrics.Gauge("halo_job_lag_events", "Events after the job's checkpoint.", *job.lag, labels);
+      metrics.Gauge("halo_job_parked_events", "Events that the job has parked.", job.parked,
+                    labels);
+    }
+    if (job.overdue) {
+      metrics.Gauge("halo_job_overdue_seconds", "For how long the oldest due row has been due.",
+                    std::chrono::duration<double>(*job.overdue).count(), labels);
     }
   }
 }

@@ -211,9 +211,16 @@ absl::StatusOr<Record> OperatorStore::SkipEvent(const StoredJob& job, const JobP
                           Raw(rival->position), other.stream.name));
     }
   }
-  RETURN_IF_ERROR(CommitSkip(*core_, CheckpointIn(job, {&place, 1}), place.after,
-                             next ? &*next : nullptr, event));
-  return next.value_or(Record());
+  ASSIGN_OR_RETURN(const Checkpoint before,
+                   CommitSkip(*core_, CheckpointIn(job, {&place, 1}), place.after,
+                              next ? &*next : nullptr, event));
+  ASSIGN_OR_RETURN(const std::optional<Record> skipped,
+                   NextEventIn(journal, {place.stream, before, event}));
+  return skipped.value_or(Record());
+}
+
+absl::StatusOr<std::uint64_t> OperatorStore::RetryParked(const StoredJob& job) {
+  return CommitRetry(*core_, CheckpointIn(job, job.places));
 }
 
 absl::StatusOr<MergedCheckpoint> OperatorStore::ResetJob(const StoredJob& job,

@@ -25,6 +25,7 @@ struct JobPlace {
   StreamSpec stream;
   Checkpoint after;
   Position end;
+  std::uint64_t parked = 0;
 };
 
 struct StoredJob {
@@ -76,6 +77,8 @@ class OperatorStore {
   absl::StatusOr<bool> SetPaused(const StoredJob& job, bool is_paused);
   // Works as Store::SkipEvent in one of the job's places, and returns the event.
   absl::StatusOr<Record> SkipEvent(const StoredJob& job, const JobPlace& place, Position event);
+  // Works as Store::RetryParked.
+  absl::StatusOr<std::uint64_t> RetryParked(const StoredJob& job);
   // Works as Store::ResetJob, and returns the checkpoint that it has replaced. REQUIRES: the job
   // has places.
   absl::StatusOr<MergedCheckpoint> ResetJob(const StoredJob& job, const MergedCheckpoint& after);

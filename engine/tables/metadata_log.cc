@@ -107,6 +107,17 @@ const Stream& Store::MetadataLog() {
   return *log;
 }
 
+Metadata MetadataOfJob(const Metadata& own, const Metadata& inherited, std::string cause) {
+  Metadata::Values values = own.all();
+  values["cause"] = std::move(cause);
+  for (const auto& entry : inherited.all()) {
+    if (values.size() <= kMaxMetadataNames) {
+      values.insert(entry);
+    }
+  }
+  return Metadata(std::move(values));
+}
+
 absl::StatusOr<Change> ChangeOfMetadata(const Metadata& metadata) {
   if (metadata.all().size() - metadata.all().count("cause") > kMaxMetadataNames) {
     return absl::InvalidArgumentError("a write's metadata has at most 16 names");

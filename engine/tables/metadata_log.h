@@ -17,6 +17,10 @@ inline constexpr StreamId kMetadataStream{kFirstOwnStream + 4};
 // reaction has a `cause`, which does not count against those.
 absl::StatusOr<Change> ChangeOfMetadata(const Metadata& metadata);
 
+// Returns the metadata of a job's write: its own, as many of the `inherited` names as still fit,
+// and the cause.
+Metadata MetadataOfJob(const Metadata& own, const Metadata& inherited, std::string cause);
+
 // Gives each record with the flag kHasMetadata its metadata. The log must have it at or before
 // `end`. Blocks. Fails as the journal does, with kDataLoss for a damaged row, and with kUnavailable
 // if the log lacks it, as after a restore.

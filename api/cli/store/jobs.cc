@@ -34,15 +34,18 @@ JsonObject JsonOfJob(const engine::StoredJob& job) {
     row["leader"] = job.leader.empty() ? "a process" : job.leader;
   }
   std::uint64_t lag = 0;
+  std::uint64_t parked = 0;
   JsonArray streams;
   for (const engine::JobPlace& place : job.places) {
     lag += Raw(place.end) - std::min(Raw(place.end), Raw(place.after.position()));
+    parked += place.parked;
     streams.push_back(JsonObject{{"stream", place.stream.name},
                                  {"position", Raw(place.after.position())},
                                  {"head", Raw(place.end)}});
   }
   if (!streams.empty()) {
     row["lag"] = lag;
+    row["parked"] = parked;
     row["streams"] = std::move(streams);
   }
   if (!job.last_error.ok()) {
@@ -56,6 +59,7 @@ void PrintJobs(const JsonValue& result, std::ostream& out) {
             {{"JOB", "job"},
              {"PAUSED", "paused"},
              {"LAG", "lag"},
+             {"PARKED", "parked"},
              {"LEADER", "leader"},
              {"ERROR", "error"}},
             "no jobs", out);
@@ -141,6 +145,27 @@ absl::Status JobsSkip(const JobFlags& flags, Format format, std::ostream& out) {
   return PrintResult(JsonValue(std::move(result)), format, out, PrintSkippedEvent);
 }
 
+void PrintRetryOfParked(const JsonValue& result, std::ostream& out) {
+  const double events = NumberAt(result, "parked");
+  if (events == 0) {
+    out << Cell(result, "job") << " has no parked events\n";
+    return;
+  }
+  out << Cell(result, "job") << " will try " << Cell(result, "parked")
+      << (events > 1 ? " parked events" : " parked event") << " again"
+      << (FlagAt(result, "paused") ? ", once it is resumed\n" : "\n");
+}
+
+absl::Status JobsRetryParked(const JobFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const auto opened, OpenProgramStoreForWriting(flags.store));
+  ASSIGN_OR_RETURN(const engine::StoredJob job, FindJobWithPlaces(*opened, flags.job));
+  ASSIGN_OR_RETURN(auto store, engine::OperatorStore::Open(opened));
+  ASSIGN_OR_RETURN(const std::uint64_t parked, store.RetryParked(job));
+  return PrintResult(
+      JsonValue(JsonObject{{"job", job.lease}, {"parked", parked}, {"paused", job.is_paused}}),
+      format, out, PrintRetryOfParked);
+}
+
 JsonValue JsonOfReset(const engine::StoredJob& job, const engine::MergedCheckpoint& before,
                       const engine::MergedCheckpoint& after) {
   JsonArray streams;
@@ -206,9 +231,11 @@ void AddJobCommands(Command& halo) {
   };
   add(JobsSetPaused<true>, "pause", "stop a job in all processes, until it is resumed", "mail");
   add(JobsSetPaused<false>, "resume", "let a paused job go on", "mail");
-  Command& skip = add(JobsSkip, "skip", "move a job past its next event", "mail 42");
+  Command& skip =
+      add(JobsSkip, "skip", "make a job give up its next event, or a parked one", "mail 42");
   skip.Add("POSITION", &flags.position, "that event; any other is refused", {.required = true});
   skip.Add("--stream", &flags.stream, "its stream, if the job follows several");
+  add(JobsRetryParked, "retry-parked", "let a job try its parked events again, in order", "mail");
   Command& reset = add(JobsReset, "reset", "let a job go on with the first event after a time",
                        "mail --to 2026-11-30T09:00:00Z");
   reset.Add("--to", &flags.to, "a time, a date (UTC) or an age (2h, 7d)",

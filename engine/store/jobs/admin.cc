@@ -6,6 +6,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/store/fetch.h"
+#include "engine/store/jobs/event_marks.h"
 #include "engine/store/jobs/job_pause.h"
 #include "engine/store/jobs/renaming.h"
 #include "engine/store/own_streams.h"
@@ -84,20 +85,44 @@ absl::StatusOr<StoredCheckpoint> CheckpointOfKnownJob(StoreCore& core, const std
 
 }  // namespace
 
-absl::Status CommitSkip(StoreCore& core, const StoredCheckpoint& stored, Checkpoint before,
-                        const Record* next, Position event) {
+absl::StatusOr<Checkpoint> CommitSkip(StoreCore& core, const StoredCheckpoint& stored,
+                                      Checkpoint before, const Record* next, Position event) {
   const Stream& events = stored.streams.front();
+  // The search is too long for the function of a write.
+  ASSIGN_OR_RETURN(const Fetched latest,
+                   FetchAndWait(core, {core.runtime().main(), core.NewDeadline()}));
+  const std::string mark =
+      EventMarks(stored).FindParked(ViewReader(core.declared(), *latest.view), events, event);
+  Checkpoint skipped = before;
   const auto skip = [&](ViewReader& state) {
     const Checkpoint present = stored.Get(state).Of(events.id());
-    if (next == nullptr ||
-        !GUARD("library.skips-named-event", present == before && next->position == event)) {
+    const Checkpoint* parked = mark.empty() ? nullptr : state.Find(CheckpointTable(), mark);
+    const bool is_next = next != nullptr && GUARD("library.skips-named-event",
+                                                  present == before && next->position == event);
+    if (parked != nullptr) {
+      skipped = *parked;
+      RETURN_IF_ERROR(state.Decide([&] { return Changes{CheckpointTable().Remove(mark)}; }));
+    } else if (!is_next) {
       return absl::FailedPreconditionError(absl::StrFormat(
-          "event %d is not waiting next; the job %s has handled the events up to %d", Raw(event),
-          stored.lease, Raw(present.position())));
+          "event %d is neither parked nor waiting next; the job %s has handled the events up to %d",
+          Raw(event), stored.lease, Raw(present.position())));
     }
-    return stored.Put(state, CheckpointOfOne(events, Checkpoint::After(*next)));
+    return is_next ? stored.Put(state, CheckpointOfOne(events, Checkpoint::After(*next)))
+                   : absl::OkStatus();
   };
-  return CommitWrite(core, skip, {}).status();
+  RETURN_IF_ERROR(CommitWrite(core, skip, {}).status());
+  return skipped;
+}
+
+absl::StatusOr<std::uint64_t> CommitRetry(StoreCore& core, const StoredCheckpoint& stored) {
+  const EventMarks marks(stored);
+  std::uint64_t parked = 0;
+  const auto begin = [&](ViewReader& state) {
+    parked = marks.CountParked(state);
+    return state.Decide([&] { return parked == 0 ? Changes() : marks.BeginRetry(); });
+  };
+  RETURN_IF_ERROR(CommitWrite(core, begin, {}).status());
+  return parked;
 }
 
 absl::StatusOr<MergedCheckpoint> CommitReset(StoreCore& core, const StoredCheckpoint& stored,
@@ -105,6 +130,7 @@ absl::StatusOr<MergedCheckpoint> CommitReset(StoreCore& core, const StoredCheckp
   MergedCheckpoint before;
   const auto reset = [&](ViewReader& state) {
     before = stored.Get(state);
+    RETURN_IF_ERROR(state.Decide([&] { return EventMarks(stored).ForgetSent(state); }));
     return stored.Put(state, after);
   };
   RETURN_IF_ERROR(CommitWrite(core, reset, {}).status());
@@ -121,7 +147,14 @@ absl::Status Store::SkipEvent(const std::string& name, const Stream& events, Pos
   ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, {events}));
   ASSIGN_OR_RETURN(const Checkpoint before, Read(CheckpointTable(), stored.KeyOf(events)));
   ASSIGN_OR_RETURN(const std::vector<Record> next, Subscribe(events, before).Next());
-  return CommitSkip(*core_, stored, before, next.empty() ? nullptr : &next.front(), event);
+  return CommitSkip(*core_, stored, before, next.empty() ? nullptr : &next.front(), event).status();
+}
+
+absl::StatusOr<std::uint64_t> Store::RetryParked(const std::string& name,
+                                                 std::vector<Stream> events) {
+  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
+  ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, std::move(events)));
+  return CommitRetry(*core_, stored);
 }
 
 absl::Status Store::ResetJob(const std::string& name, const Stream& events, Checkpoint after) {
@@ -152,7 +185,9 @@ absl::Status Store::RemoveJob(const std::string& name, std::vector<Stream> event
   const auto remove = [&](ViewReader& state) {
     return state.Decide([&] { return RemoveCheckpoints(state, stored); });
   };
-  RETURN_IF_ERROR(CommitWrite(*core_, remove, {}).status());
+  for (WriteResult written; written.has_changes;) {
+    ASSIGN_OR_RETURN(written, CommitWrite(*core_, remove, {}));
+  }
   return ShareJobStatus(core_->runtime().engine().key_value(), stored.lease, absl::OkStatus());
 }
 

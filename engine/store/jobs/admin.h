@@ -10,11 +10,14 @@ namespace engine::inline libhalo {
 // RemoveJob is the last holder of a removed job's lease.
 inline constexpr char kRemoverOfJob[] = "remove-job";
 
-// Moves a job past `event` of its only stream in `stored`. The caller has read the job's checkpoint
-// `before`, and the record `next` that follows it, or null. Fails with kFailedPrecondition unless
-// that is the event, and the job is still there.
-absl::Status CommitSkip(StoreCore& core, const StoredCheckpoint& stored, Checkpoint before,
-                        const Record* next, Position event);
+// Works as Store::SkipEvent in the only stream of `stored`, and returns the checkpoint before the
+// event. The caller has read the job's checkpoint `before`, and the record `next` that follows it,
+// or null.
+absl::StatusOr<Checkpoint> CommitSkip(StoreCore& core, const StoredCheckpoint& stored,
+                                      Checkpoint before, const Record* next, Position event);
+
+// Works as Store::RetryParked.
+absl::StatusOr<std::uint64_t> CommitRetry(StoreCore& core, const StoredCheckpoint& stored);
 
 // Returns the checkpoint that it has replaced.
 absl::StatusOr<MergedCheckpoint> CommitReset(StoreCore& core, const StoredCheckpoint& stored,

@@ -10,6 +10,7 @@
 #include "engine/store/jobs/failed_rows.h"
 #include "engine/store/jobs/retried_work.h"
 #include "engine/store/write.h"
+#include "engine/tables/metadata_log.h"
 
 namespace engine::inline libhalo {
 namespace {
@@ -22,6 +23,8 @@ constexpr std::size_t kFewFailedRows = 200;
 constexpr Duration kWholeScanInterval = std::chrono::milliseconds(250);
 constexpr Duration kLongestDueWait = kJobErrorLifetime / 4;  // A shared error expires.
 constexpr Duration kHandOverInterval = std::chrono::seconds(30);
+constexpr Duration kLongestOverdue = std::chrono::years(100);
+constexpr char kBeforeDueKeys[] = "0";  // A state that the index has refused lies before this.
 constexpr std::uint64_t kSignOfTime = std::uint64_t{1} << 63;
 
 Timestamp TimeOfDueKey(std::string_view key) {
@@ -37,9 +40,29 @@ class DueRows final : public RetriedWork {
       : RetriedWork(core, options),
         index_(std::move(index)),
         decide_(std::move(decide)),
+        metadata_(options.metadata.all().empty() ? Metadata()
+                                                 : MetadataOfJob(options.metadata, {}, lease)),
         word_(core.runtime().roster().Announce(WordOfJob(lease))) {}
 
   bool fires_timers() const override { return true; }
+  JobOverdue overdue() const override {
+    return [&core = core(), index = index_](const View& view) {
+      const Timestamp now = core.Now();
+      Timestamp first = now;
+      const auto take = [&](const VisitedRow& entry) {
+        first = std::min(first, TimeOfDueKey(entry.index_key));
+        return false;
+      };
+      TableImage::In(view, index)
+          .layer
+          .Walk(TablePart::Of(*core.declared().Locate(index).value()), {},
+                {.after = kBeforeDueKeys, .limit = 1}, take)
+          .IgnoreError();
+      // A row may be due since the earliest time that there is.
+      return std::chrono::microseconds(now.micros -
+                                       std::max(first.micros, (now + -kLongestOverdue).micros));
+    };
+  }
 
  private:
   // What a write has made of the first rows that it got. A row that is no longer due is Ok.
@@ -102,7 +125,7 @@ class DueRows final : public RetriedWork {
     if (const Digest end = view.Find(index_.id())->digest;
         failed_.size() <= kFewFailedRows ||
         (end != wholly_scanned_ && next_whole_scan_.HasPassed())) {
-      passed_ = {"0", ""};  // A state that the index has refused lies before this.
+      passed_ = {kBeforeDueKeys, ""};
       wholly_scanned_ = end;
       next_whole_scan_ = Deadline::After(kWholeScanInterval);
     }
@@ -179,7 +202,8 @@ class DueRows final : public RetriedWork {
                  ? absl::OkStatus()
                  : StaysDueError();
     };
-    return state.DecideAndCheck([&] { return decide_(state, row.key, due); }, check_moved);
+    return state.DecideAndCheck([&] { return decide_(state, row.key, due); }, check_moved,
+                                /*spare_bytes=*/0, metadata_);
   }
 
   static absl::Status StaysDueError() {
@@ -189,6 +213,7 @@ class DueRows final : public RetriedWork {
 
   const Stream index_;
   const Store::DecideDue decide_;
+  const Metadata metadata_;
   const Roster::Announcement word_;
   std::size_t page_of_due_ = kFiredRowsOfWrite;
   std::size_t page_of_retries_ = kFiredRowsOfWrite;
@@ -214,10 +239,11 @@ absl::StatusOr<std::unique_ptr<Job>> Store::RunForDueRows(const std::string& nam
   const std::string lease = name + "/" + index.name();
   RETURN_IF_ERROR(LeasedJob::CheckStart(*core_, lease));
   RETURN_IF_ERROR(core_->declared().Locate(index).status());
-  RETURN_IF_ERROR(RetriedWork::CheckPause(options));
+  RETURN_IF_ERROR(RetriedWork::CheckOptions(*core_, options));
   if (options.starts_at_end || options.park_after != 0 || options.parked ||
-      !options.former_name.empty()) {
-    return absl::InvalidArgumentError("RunWhenDue follows no events, and takes only longest_pause");
+      !options.former_name.empty() || options.parallel_keys != 1) {
+    return absl::InvalidArgumentError(
+        "RunWhenDue follows no events, and takes only longest_pause and metadata");
   }
   ASSIGN_OR_RETURN(const JobList::Claim claim, core_->jobs().ClaimNames({lease}));
   return std::make_unique<LeasedJob>(

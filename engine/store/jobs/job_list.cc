@@ -89,14 +89,23 @@ std::optional<absl::Status> JobList::StatusIfCaughtUp(const View& view) const {
 }
 
 void JobList::List(const View& view, std::map<std::string, JobHealth>& jobs) const {
-  const MutexLock lock(mutex_);
-  for (const ListedJob* job : jobs_) {
-    JobHealth& health = jobs[job->lease()];
-    if (job->is_subscriber()) {
-      health.lag = 0;
+  std::vector<std::pair<JobHealth*, JobOverdue>> timers;
+  {
+    const MutexLock lock(mutex_);
+    for (const ListedJob* job : jobs_) {
+      JobHealth& health = jobs[job->lease()];
+      if (job->is_subscriber()) {
+        health.lag = 0;
+      }
+      health.is_leading = job->is_leading();
+      health.is_paused = job->IsPausedIn(view);
+      if (JobOverdue overdue = job->overdue()) {
+        timers.emplace_back(&health, std::move(overdue));
+      }
     }
-    health.is_leading = job->is_leading();
-    health.is_paused = job->IsPausedIn(view);
+  }
+  for (const auto& [health, overdue] : timers) {
+    health->overdue = overdue(view);
   }
 }
 

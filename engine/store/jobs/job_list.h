@@ -12,10 +12,15 @@
 
 namespace engine::inline libhalo {
 
+// Returns for how long the oldest due row of a timer has been due. It may read a table on disk, and
+// outlive its job.
+using JobOverdue = std::function<Duration(const View& view)>;
+
 class ListedJob : public Job {
  public:
   virtual const std::string& lease() const = 0;
   virtual bool is_subscriber() const = 0;
+  virtual JobOverdue overdue() const = 0;  // Only a timer has one.
   virtual bool IsPausedIn(const View& view) const = 0;
   // Ends its term, and begins no other. Never blocks.
   virtual void RequestStop() = 0;
@@ -24,7 +29,7 @@ class ListedJob : public Job {
   virtual bool HasCaughtUp(const View& view) = 0;
 };
 
-// Thread-safe; never blocks.
+// Thread-safe. Only List blocks, to read a table on disk.
 class JobList {
  public:
   // It keeps the names of a job's lease and checkpoints from other jobs until it is destroyed.

@@ -11,7 +11,6 @@ namespace {
 
 constexpr Duration kFirstJobPause = std::chrono::milliseconds(500);
 constexpr Duration kLongestNamedPause = std::chrono::hours(24);
-constexpr std::int64_t kFailuresOfOneLeader = 5;
 constexpr char kNamedPauseMark[] = "halo/retry-after";
 
 }  // namespace
@@ -48,14 +47,13 @@ void JobPace::NoteFailedPage(std::size_t events) {
 
 Duration JobPace::PauseAfter(const absl::Status& failure, const JobOptions& options) {
   const bool has_halved = std::exchange(has_halved_, false);
-  if (const auto named = failure.GetPayload(kNamedPauseMark)) {
-    failures_ = 0;
-    return Duration(std::stoll(std::string(*named)));
-  }
-  failures_ += has_halved ? 0 : 1;
+  const auto named = failure.GetPayload(kNamedPauseMark);
+  failures_ = named ? 0 : failures_ + (has_halved ? 0 : 1);
   // Jobs that have failed together should not come back together.
-  const Duration pause = NthPause(failures_, kFirstJobPause, options.longest_pause);
-  return pause - Duration(SystemRandom().Below(pause.count() / 4 + 1));
+  Duration pause = NthPause(failures_, kFirstJobPause, options.longest_pause);
+  pause -= Duration(SystemRandom().Below(pause.count() / 4 + 1));
+  // A receiver that says "now", or names a time that has just passed, must not be flooded.
+  return named ? std::max(pause, Duration(std::stoll(std::string(*named)))) : pause;
 }
 
 bool JobPace::should_hand_over() const {

@@ -10,6 +10,9 @@
 
 namespace engine::inline libhalo {
 
+// After so many failures in a row, a leader lets another process try.
+inline constexpr int kFailuresOfOneLeader = 5;
+
 // One thread at a time; never blocks. It outlasts a term, so that a new one does not begin afresh.
 class JobPace {
  public:

@@ -29,6 +29,7 @@ class JobWork {
   virtual bool has_checkpoint() const { return false; }
   virtual bool can_catch_up() const { return true; }
   virtual bool fires_timers() const { return false; }
+  virtual JobOverdue overdue() const { return {}; }
   // A pause of one of these holds the job, as one of its lease does.
   virtual std::vector<std::string> pause_names() const { return {}; }
 };
@@ -48,6 +49,7 @@ class LeasedJob final : public ListedJob {
   absl::Status status() const override;
   const std::string& lease() const override { return candidate_->options().lease; }
   bool is_subscriber() const override { return work_->has_checkpoint(); }
+  JobOverdue overdue() const override { return work_->overdue(); }
   bool IsPausedIn(const View& view) const override { return pause_->HoldsIn(view); }
   void RequestStop() override;
   bool HasCaughtUp(const View& view) override;

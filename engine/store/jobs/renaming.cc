@@ -2,6 +2,7 @@
 
 #include "engine/base/guard.h"
 #include "engine/base/logging.h"
+#include "engine/store/jobs/event_marks.h"
 #include "engine/store/jobs/job_pause.h"
 #include "engine/store/own_streams.h"
 
@@ -67,10 +68,11 @@ std::vector<std::string> RenamingsTo(const Reader& state, const std::string& job
                                      const Stream& stream) {
   const std::string end = KeyOfRenaming("/" + stream.name(), job);
   std::vector<std::string> keys;
-  state.ForEach(CheckpointTable(), "", [&](std::string_view key, const Checkpoint& /*mark*/) {
+  state.Scan(CheckpointTable(), {}, [&](std::string_view key, const Checkpoint& /*mark*/) {
     if (key.ends_with(end)) {
       keys.emplace_back(key);
     }
+    return !IsEventMark(key);
   });
   return keys;
 }
@@ -78,18 +80,20 @@ std::vector<std::string> RenamingsTo(const Reader& state, const std::string& job
 }  // namespace
 
 Changes RemoveCheckpoints(const Reader& state, const StoredCheckpoint& stored) {
+  Changes marks;
   Changes removals;
   for (const Stream& stream : stored.streams) {
     if (GUARD_AGAINST("library.keeps-mark", HasMark(state, stored.job, stream) &&
                                                 !HolderOf(state, stored.job, stream).empty())) {
       continue;
     }
+    MoveSomeMarks(state, stored.KeyOf(stream), "", marks);
     removals.push_back(CheckpointTable().Remove(stored.KeyOf(stream)));
     for (std::string& key : RenamingsTo(state, stored.job, stream)) {
       removals.push_back(CheckpointTable().Remove(std::move(key)));
     }
   }
-  return removals;
+  return marks.empty() ? removals : marks;
 }
 
 // A new store has no former job either, so an unknown name cannot be refused.
@@ -127,6 +131,9 @@ Changes Renaming::TakePlace(const Reader& state) const {
     TakeFromFormer(state, stream, changes);
     if (changes.size() == before) {
       TakeBack(state, stream, changes);
+    }
+    if (changes.size() == before && announcement_ != nullptr) {
+      TakeEventMarks(state, stream, changes);
     }
   }
   return changes;
@@ -173,6 +180,16 @@ void Renaming::TakeBack(const Reader& state, const Stream& stream, Changes& chan
   const std::optional<Peers> peers = PeersOf(*core_);
   if (!holder.empty() && peers && peers->HasEnded(WordOfJob(holder), mark->second.at)) {
     MoveCheckpoint(state, stream, holder, stored_.job, changes);
+  }
+}
+
+// There can be too many for one write, so they follow the checkpoint in writes of their own.
+void Renaming::TakeEventMarks(const Reader& state, const Stream& stream, Changes& changes) const {
+  for (const std::string& job : JobsWithMarks(state, stream)) {
+    if (GUARD_AGAINST("library.parked-follow-name",
+                      job != stored_.job && HolderOf(state, job, stream) == stored_.job)) {
+      return MoveSomeMarks(state, CheckpointKey(job, stream), stored_.KeyOf(stream), changes);
+    }
   }
 }
 

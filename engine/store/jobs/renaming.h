@@ -20,7 +20,8 @@ class Renaming {
   // `former_name` may be empty.
   Renaming(StoreCore& core, StoredCheckpoint stored, std::string former_name);
 
-  // Returns the changes that move the checkpoints to this job, or none if it has them or must wait.
+  // Returns changes that move the checkpoints and then the parked events to this job, or none if it
+  // has them all or must wait.
   Changes TakePlace(const Reader& state) const;
   // Whether that would take the place of a paused job. No leader would ever do so.
   bool TakesPausedPlace(const Reader& state) const;
@@ -41,6 +42,7 @@ class Renaming {
   bool IsSibling(const std::string& predecessor, const Stream& stream) const;
   void TakeFromFormer(const Reader& state, const Stream& stream, Changes& changes) const;
   void TakeBack(const Reader& state, const Stream& stream, Changes& changes) const;
+  void TakeEventMarks(const Reader& state, const Stream& stream, Changes& changes) const;
   void Announce();
 
   StoreCore* core_;
@@ -53,8 +55,9 @@ class Renaming {
   Roster::Announcement announcement_;
 };
 
-// Returns the changes that remove the job's checkpoints. The mark of a former name stays, so that a
-// rollback finds its place. The former names of a job that is gone need a ResetJob.
+// Returns changes that remove the job's parked events and then its checkpoints, so commit them
+// until they change nothing. The mark of a former name stays, so that a rollback finds its place.
+// The former names of a job that is gone need a ResetJob.
 Changes RemoveCheckpoints(const Reader& state, const StoredCheckpoint& stored);
 
 }  // namespace engine::inline libhalo

@@ -3,6 +3,7 @@
 #include "engine/base/guard.h"
 #include "engine/store/fetch.h"
 #include "engine/tables/disk/disk_store.h"
+#include "engine/tables/metadata_log.h"
 #include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
@@ -11,7 +12,14 @@ bool IsLocalFault(const absl::Status& failure) {
   return IsDiskFault(failure) || IsOutOfMemory(failure);
 }
 
-absl::Status RetriedWork::CheckPause(const JobOptions& options) {
+absl::Status RetriedWork::CheckOptions(const StoreCore& core, const JobOptions& options) {
+  if (!options.metadata.all().empty()) {
+    if (!core.declared().Locate(Store::MetadataLog()).ok()) {
+      return absl::InvalidArgumentError(
+          "a job with metadata needs Store::MetadataLog() among the streams of Open");
+    }
+    RETURN_IF_ERROR(ChangeOfMetadata(options.metadata).status());
+  }
   return CheckTimeout(options.longest_pause, "longest_pause");
 }
 
@@ -55,7 +63,7 @@ std::optional<JobWait> RetriedWork::Step(LeasedJob& job, Term& term) {
   const absl::StatusOr<JobWait> wait = CatchUpAndAttempt(view, term);
   if (wait.ok()) {
     pace_.NoteProgress();
-    job.Report(term, status());
+    ReportStatus(term);
     return GivesUpLease() ? std::nullopt : std::optional(*wait);
   }
   if (IsFenced(wait.status())) {

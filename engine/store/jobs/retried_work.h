@@ -18,7 +18,7 @@ inline constexpr Duration kJobWriteTimeout = std::chrono::seconds(5);
 class RetriedWork : public JobWork {
  public:
   // Fails with kInvalidArgument.
-  static absl::Status CheckPause(const JobOptions& options);
+  static absl::Status CheckOptions(const StoreCore& core, const JobOptions& options);
 
   void BeginTerm() override;
   std::optional<JobWait> Step(LeasedJob& job, Term& term) final;
@@ -38,8 +38,9 @@ class RetriedWork : public JobWork {
   StoreCore& core() const { return core_; }
   const JobOptions& options() const { return options_; }
   JobPace& pace() { return pace_; }
-  // Whether an operator has paused the job. Call it only during an attempt.
+  // Call these two only during an attempt. The first says whether an operator has paused the job.
   bool IsPausedIn(const View& view) const { return job_->IsPausedIn(view); }
+  void ReportStatus(const Term& term) const { job_->Report(term, status()); }
 
  private:
   struct Pause {
@@ -52,7 +53,7 @@ class RetriedWork : public JobWork {
 
   StoreCore& core_;
   const JobOptions options_;
-  const LeasedJob* job_ = nullptr;
+  LeasedJob* job_ = nullptr;
   JobPace pace_;
   std::optional<Pause> pause_;
   bool has_caught_up_ = false;  // It has done so in this term.

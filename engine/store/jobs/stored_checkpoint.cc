@@ -55,7 +55,7 @@ absl::Status StoredCheckpoint::PutUnlessSet(
 }
 
 std::string StoredCheckpoint::Describe(const Record& event) const {
-  return absl::StrFormat("event %d of %s", Raw(event.position), NameOfStream(event));
+  return absl::StrFormat("event %d of %s", Raw(event.position), StreamOf(event).name());
 }
 
 absl::StatusOr<StoredCheckpoint> CheckpointOfJob(StoreCore& core, const std::string& name,

@@ -17,8 +17,8 @@ struct StoredCheckpoint {
   absl::Status PutUnlessSet(ViewReader& state,
                             absl::FunctionRef<Checkpoint(const Stream&)> start_in) const;
 
-  const std::string& NameOfStream(const Record& event) const {
-    return std::ranges::find(streams, event.stream, &Stream::id)->name();
+  const Stream& StreamOf(const Record& event) const {
+    return *std::ranges::find(streams, event.stream, &Stream::id);
   }
   // Names the event in an error.
   std::string Describe(const Record& event) const;

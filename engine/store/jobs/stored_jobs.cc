@@ -5,6 +5,7 @@
 #include <set>
 
 #include "engine/store/jobs/admin.h"
+#include "engine/store/jobs/event_marks.h"
 #include "engine/store/jobs/job_pause.h"
 #include "engine/store/jobs/renaming.h"
 #include "engine/store/own_streams.h"
@@ -54,6 +55,9 @@ class JobFinder {
   absl::Status AddJobsWithoutLeases() {
     std::map<std::string, std::map<StreamId, std::string>> streams_by_name;
     for (const TableRowPtr& row : checkpoints()) {
+      if (IsEventMark(row->key)) {
+        break;
+      }
       const std::optional<std::string> paused = PausedNameIn(row->key);
       const std::string key = paused.value_or(row->key);
       const std::size_t slash = key.rfind('/');
@@ -89,6 +93,9 @@ class JobFinder {
   // A job obeys the pause of its former name, so it shows that, and resuming it ends that too.
   void AddPausesOfFormerNames(StoredJob& job) const {
     for (const TableRowPtr& row : checkpoints()) {
+      if (IsEventMark(row->key)) {
+        break;
+      }
       const std::optional<std::string> paused = PausedNameIn(row->key);
       if (paused && FindRowIn(checkpoints(), KeyOfRenaming(*paused, job.name())) != nullptr) {
         job.pause_names.push_back(*paused);
@@ -114,7 +121,8 @@ class JobFinder {
       keys.push_back(key);
       places.push_back({*std::ranges::find(catalogue, stream, &StreamSpec::id),
                         state == nullptr ? Checkpoint() : *static_cast<const Checkpoint*>(state),
-                        std::ranges::find(tails_, stream, &StreamTail::stream)->position});
+                        std::ranges::find(tails_, stream, &StreamTail::stream)->position,
+                        CountParked(view_, key)});
     }
     if (is_subscriber) {
       job.pause_names = std::move(keys);

@@ -1,331 +1,213 @@
-// The jobs that follow streams from a stored checkpoint: SubscribeAsLeader and RunOutbox.
+#include "engine/store/jobs/subscriber.h"
 
 #include "engine/base/guard.h"
-#include "engine/base/logging.h"
-#include "engine/base/status_message.h"
-#include "engine/store/jobs/job_pace.h"
-#include "engine/store/jobs/job_start.h"
-#include "engine/store/jobs/leased_job.h"
-#include "engine/store/jobs/retried_work.h"
-#include "engine/store/jobs/unhandled_events.h"
-#include "engine/store/write.h"
+#include "engine/tables/metadata_log.h"
 #include "engine/tables/unique_indexes.h"
 #include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
 namespace {
 
-// An outbox that sends single events commits its checkpoint after this time.
-constexpr Duration kSendingTime = std::chrono::seconds(1);
-// The destruction of an outbox waits for the commit that it makes after Store::Stop.
-constexpr Duration kLastCommitTimeout = std::chrono::seconds(1);
-constexpr Duration kLongestIdleWait = std::chrono::hours(1);
 constexpr std::size_t kCheckpointBytes = RowCost(128, 64);
 
-// A job has one of these.
-struct EventFunction {
-  Store::React react = {};
-  Store::Send send = {};
-  Store::SendOne send_one = {};
-};
-
-// The function has handled the first `count` events, and then perhaps failed.
+// The first events of a page are settled, and the function has perhaps failed the next one.
 struct Handled {
-  std::size_t count = 0;
+  std::vector<Fate> fates = {};
   absl::Status failure = {};
   bool is_of_one_event = true;  // Otherwise a page has failed.
 };
 
 // The function has failed this event so many times in a row.
 struct Refusals {
-  bool IsOf(const Record& event) const {
-    return event.stream == stream && Checkpoint::After(event) == after;
+  bool IsOf(const Record& event, const JobCursor& cursor) const {
+    return event.stream == stream && Checkpoint::After(event) == after &&
+           cursor.is_retry == is_retry;
   }
 
   StreamId stream = StreamId::kInvalid;
   Checkpoint after = {};
+  bool is_retry = false;
   int count = 0;
   absl::Status last = {};
 };
 
-MergedCheckpoint EndsOf(const std::vector<Stream>& streams, const View& view) {
-  MergedCheckpoint ends;
-  for (const Stream& stream : streams) {
-    const StreamView& end = *view.Find(stream.id());
-    ends.Set(stream.id(), {end.position, end.digest});
-  }
-  return ends;
-}
-
-class Subscriber final : public RetriedWork {
+class Subscriber final : public EventWork {
  public:
-  Subscriber(StoreCore& core, StoredCheckpoint stored, JobStart start, const JobOptions& options,
-             EventFunction function)
-      : RetriedWork(core, options),
-        stored_(std::move(stored)),
-        start_(std::move(start)),
+  Subscriber(Setup setup, EventFunction function)
+      : EventWork(std::move(setup), /*is_outbox=*/!function.react),
         function_(std::move(function)) {}
 
-  bool has_checkpoint() const override { return true; }
-  std::vector<std::string> pause_names() const override {
-    std::vector<std::string> names = stored_.Keys();
-    if (!options().former_name.empty()) {
-      std::ranges::copy(StoredCheckpoint{options().former_name, stored_.streams}.Keys(),
-                        std::back_inserter(names));
-    }
-    return names;
-  }
-  void BeginTerm() override {
-    RetriedWork::BeginTerm();
-    start_.BeginTerm();
-    unhandled_ = {};
-  }
-
  private:
-  // The events that follow `after` on `view`, and the term in which they are handled.
+  // The events that follow the turn's cursor.
   struct Page {
-    const View& view;
-    MergedCheckpoint after;
+    const Turn& turn;
     const std::vector<Record>& events;
-    Term& term;
+    bool has_marks;
   };
-  using Take = absl::FunctionRef<absl::StatusOr<std::size_t>(ViewReader& state)>;
 
-  MergedCheckpoint PlaceIn(const View& view) const override {
-    return stored_.Get(ViewReader(core().declared(), view));
-  }
-
-  absl::StatusOr<JobWait> Attempt(const View& view, Term& term) override {
-    ASSIGN_OR_RETURN(const bool has_moved, start_.Prepare(view, term));
-    if (has_moved) {
-      return JobWait();
-    }
-    const MergedCheckpoint after = PlaceIn(view);
-    ASSIGN_OR_RETURN(const std::vector<Record>* events,
-                     unhandled_.After(after, core(), view, stored_.streams));
+  absl::StatusOr<JobWait> Follow(const View& view, Turn& turn) override {
+    ASSIGN_OR_RETURN(const std::vector<Record>* events, EventsAfter(turn.cursor, view));
     if (events->empty()) {
-      // A restore or ResetJob can rewind the checkpoint and leave the events as they are.
-      const auto has_work = [this, after, ends = EndsOf(stored_.streams, view)](const View& later) {
-        return EndsOf(stored_.streams, later) != ends || PlaceIn(later) != after;
-      };
-      return JobWait{kLongestIdleWait, has_work, stored_.streams};
+      return ReachEnd(view, turn);
     }
-    const Page page{view, after, *events, term};
-    RETURN_IF_ERROR(MustPark(events->front()) ? Park(page) : Handle(page));
+    const ViewReader seen(core().declared(), view);
+    const Page page{turn, *events, !marks().IsEmpty(seen)};
+    RETURN_IF_ERROR(MustPark(page, events->front()) ? Park(page) : Handle(page, seen));
     return JobWait();
   }
 
-  absl::Status Handle(const Page& page) {
+  Fate FateOf(const Page& page, const Record& event, const Reader& state) const {
+    return page.has_marks ? marks().FateOf(state, page.turn.cursor, event) : Fate::kOpen;
+  }
+
+  static Settled SettledBy(const Page& page, const std::vector<Fate>& fates) {
+    Settled settled{.events = {}, .passed = fates.size()};
+    MergedCheckpoint place = page.turn.cursor.after;
+    for (std::size_t i = 0; i < fates.size(); ++i) {
+      const Record& event = page.events[i];
+      settled.events.push_back({&event, place.Of(event.stream), fates[i]});
+      place.Pass(event);
+    }
+    return settled;
+  }
+
+  absl::Status Handle(const Page& page, const Reader& seen) {
     Handled handled;
     if (!function_.react) {
-      handled = function_.send ? SendPage(page) : SendEach(page);
+      handled = function_.send ? SendPage(page, seen) : SendEach(page, seen);
     }
-    if (function_.react || handled.count > 0) {
-      RETURN_IF_ERROR(Commit(page, [&](ViewReader& state) -> absl::StatusOr<std::size_t> {
-        if (function_.react) {
-          ASSIGN_OR_RETURN(handled, ReactTo(page.events, state));
-        }
-        return handled.count;
-      }));
+    const auto take = [&](ViewReader& state) -> absl::StatusOr<Settled> {
+      if (function_.react) {
+        ASSIGN_OR_RETURN(handled, ReactTo(page, state));
+      }
+      return SettledBy(page, handled.fates);
+    };
+    if (function_.react || !handled.fates.empty()) {
+      RETURN_IF_ERROR(Commit(page.turn, take).status());
     }
     if (handled.failure.ok()) {
       return absl::OkStatus();
     }
-    if (handled.count > 0) {
+    if (!handled.fates.empty()) {
       pace().NoteProgress();
     }
-    const Record& event = page.events[handled.count];
+    const Record& event = page.events[handled.fates.size()];
     if (handled.is_of_one_event && !NamesPause(handled.failure)) {
-      refusals_ = {event.stream, Checkpoint::After(event),
-                   refusals_.IsOf(event) ? refusals_.count + 1 : 1, handled.failure};
+      const JobCursor& cursor = page.turn.cursor;
+      refusals_ = {event.stream, Checkpoint::After(event), cursor.is_retry,
+                   refusals_.IsOf(event, cursor) ? refusals_.count + 1 : 1, handled.failure};
     }
     const std::string page_of = handled.is_of_one_event ? "" : "the page from ";
-    return MustPark(event) ? absl::OkStatus()
-                           : FailureAt(page_of + stored_.Describe(event), handled.failure);
+    return MustPark(page, event) ? absl::OkStatus()
+                                 : FailureAt(page_of + stored().Describe(event), handled.failure);
   }
 
-  // Commits what `take` adds, with the checkpoint after as many events as it returns. The events
-  // were read without the lock. If they are outdated, it commits nothing, and others replace them.
-  absl::Status Commit(const Page& page, Take take) const {
-    const auto body = [&](ViewReader& state) -> absl::Status {
-      const bool is_same_history =
-          HistoriesOf(stored_.streams, state.view()) == HistoriesOf(stored_.streams, page.view);
-      if (!GUARD("library.reacts-in-history", is_same_history) ||
-          !GUARD("library.reacts-once", stored_.Get(state) == page.after)) {
-        return absl::OkStatus();
-      }
-      // An outbox still notes what it has sent.
-      if (function_.react && IsPausedIn(state.view())) {
-        return absl::OkStatus();
-      }
-      ASSIGN_OR_RETURN(const std::size_t count, take(state));
-      MergedCheckpoint done = page.after;
-      for (const Record& event : std::span(page.events).first(count)) {
-        done.Pass(event);
-      }
-      return count == 0 ? absl::OkStatus() : stored_.Put(state, done);
-    };
-    WriteOptions fenced = {.fence = page.term.fence(), .timeout = kJobWriteTimeout};
-    absl::Status status = CommitWrite(core(), body, fenced).status();
-    if (status.ok() || function_.react || !core().timers().is_stopped()) {
-      return status;
-    }
-    // The next leader would send these events again. The lease is released only after this step.
-    fenced.timeout = kLastCommitTimeout;
-    return CommitWrite(core(), body, fenced, AfterStop::kTriesOnce).status();
-  }
-
-  bool MustPark(const Record& event) const {
-    return options().parked && refusals_.IsOf(event) &&
-           GUARD("library.parks-late", refusals_.count >= options().park_after);
+  bool MustPark(const Page& page, const Record& event) const {
+    const int failures = FailuresToPark(page.turn.cursor);
+    return failures > 0 && refusals_.IsOf(event, page.turn.cursor) &&
+           GUARD("library.parks-late", refusals_.count >= failures);
   }
 
   absl::Status Park(const Page& page) {
-    const Record& event = page.events.front();
-    const ParkedEvent parked{stored_.job, stored_.NameOfStream(event), page.after.Of(event.stream),
-                             absl::StatusCodeToString(refusals_.last.code())};
-    RETURN_IF_ERROR(Commit(page, [&](ViewReader& state) -> absl::StatusOr<std::size_t> {
-      RETURN_IF_ERROR(
-          state.Decide([&] { return Changes{options().parked->Append(parked.ToString())}; }));
-      return 1;
-    }));
-    Log(Severity::kWarning, "a job has parked an event",
-        {{"lease", stored_.lease},
-         {"event", stored_.Describe(event)},
-         {"why", MessageOf(refusals_.last)}});
+    Settled parked = SettledBy(page, {Fate::kFailed});
+    parked.events.front().why = refusals_.last;
+    RETURN_IF_ERROR(Commit(page.turn, [&](ViewReader& /*state*/) { return parked; }).status());
     refusals_ = {};
     return absl::OkStatus();
   }
 
-  Handled SendPage(const Page& page) {
-    const std::vector<Record>& events = page.events;
-    const std::span first = std::span(events).first(std::min(events.size(), pace().page_limit()));
-    const absl::Status status = RunUserCode(AllowedCalls::kAll, [&] {
-      return first.size() == events.size()
-                 ? function_.send(events, page.term)
-                 : function_.send({first.begin(), first.end()}, page.term);
-    });
-    if (GUARD("library.outbox", status.ok())) {
-      return {first.size()};
-    }
-    pace().NoteFailedPage(first.size());
-    return {0, status, first.size() == 1};
-  }
-
-  Handled SendEach(const Page& page) const {
-    const Deadline until = Deadline::After(kSendingTime);
-    std::size_t count = 0;
-    for (; count < page.events.size() && page.term.valid() && !until.HasPassed(); ++count) {
-      const absl::Status status = RunUserCode(
-          AllowedCalls::kAll, [&] { return function_.send_one(page.events[count], page.term); });
-      if (!GUARD("library.outbox-of-events", status.ok())) {
-        return {count, status};
+  // If the function fails, only the events before its first one are settled.
+  Handled SendPage(const Page& page, const Reader& seen) {
+    std::vector<Fate> fates;
+    std::vector<Record> open;
+    for (std::size_t i = 0; i < page.events.size() && open.size() < pace().page_limit(); ++i) {
+      if (fates.emplace_back(FateOf(page, page.events[i], seen)) == Fate::kOpen) {
+        open.push_back(page.events[i]);
       }
     }
-    return {count};
+    const absl::Status status = RunUserCode(AllowedCalls::kAll, [&] {
+      return open.empty() ? absl::OkStatus() : function_.send(open, page.turn.term);
+    });
+    if (GUARD("library.outbox", status.ok())) {
+      std::ranges::replace(fates, Fate::kOpen, Fate::kHandled);
+      return {std::move(fates)};
+    }
+    pace().NoteFailedPage(open.size());
+    fates.erase(std::ranges::find(fates, Fate::kOpen), fates.end());
+    return {std::move(fates), status, open.size() == 1};
+  }
+
+  Handled SendEach(const Page& page, const Reader& seen) const {
+    const Deadline until = Deadline::After(kSendingTime);
+    Term& term = page.turn.term;
+    Handled handled;
+    for (const Record& event : page.events) {
+      if (!term.valid() || until.HasPassed()) {
+        break;
+      }
+      if (const Fate fate = FateOf(page, event, seen); fate != Fate::kOpen) {
+        handled.fates.push_back(fate);
+        continue;
+      }
+      const absl::Status status =
+          RunUserCode(AllowedCalls::kAll, [&] { return function_.send_one(event, term); });
+      if (!GUARD("library.outbox-of-events", status.ok())) {
+        handled.failure = status;
+        break;
+      }
+      handled.fates.push_back(Fate::kHandled);
+    }
+    return handled;
   }
 
   // A refused event ends the transaction. It is the first of the next one, where its failure
   // counts.
-  absl::StatusOr<Handled> ReactTo(const std::vector<Record>& events, ViewReader& state) const {
+  absl::StatusOr<Handled> ReactTo(const Page& page, ViewReader& state) const {
     const Deadline until = Deadline::After(kJobWriteTime);
-    std::size_t count = 0;
-    for (const Record& event : events) {
-      absl::Status status =
-          state.Decide([&] { return function_.react(state, event); },
-                       kCheckpointBytes * stored_.streams.size(), MetadataOfReaction(event));
+    std::size_t spare_bytes = kCheckpointBytes * stored().streams.size();
+    Handled handled;
+    for (const Record& event : page.events) {
+      spare_bytes += page.has_marks ? EventMarks::kBytesOfEvent : 0;
+      const Fate fate = FateOf(page, event, state);
+      absl::Status status;
+      if (fate == Fate::kOpen) {
+        status = state.Decide([&] { return function_.react(state, event); }, spare_bytes,
+                              MetadataOfReaction(event));
+      }
       // A deployment must not park an event.
       if (IsLocalFault(status) ||
           GUARD_AGAINST("library.deployment-parks-nothing", LacksUniqueIndex(status))) {
         return status;
       }
       if (!GUARD("library.skips-no-event", status.ok())) {
-        return count > 0 ? Handled{count} : Handled{0, status};
+        handled.failure = handled.fates.empty() ? status : absl::OkStatus();
+        break;
       }
-      ++count;
+      handled.fates.push_back(fate == Fate::kOpen ? Fate::kHandled : fate);
       if (state.bytes() >= kJobWriteBytes || until.HasPassed()) {
         break;
       }
     }
-    return Handled{count};
+    return handled;
   }
 
   Metadata MetadataOfReaction(const Record& event) const {
-    if (event.metadata.all().empty()) {
+    if (event.metadata.all().empty() && options().metadata.all().empty()) {
       return {};
     }
-    Metadata::Values values = event.metadata.all();
-    values["cause"] = stored_.NameOfStream(event) + "/" + std::to_string(Raw(event.position));
-    return Metadata(std::move(values));
+    return MetadataOfJob(
+        options().metadata, event.metadata,
+        stored().StreamOf(event).name() + "/" + std::to_string(Raw(event.position)));
   }
 
-  const StoredCheckpoint stored_;
-  JobStart start_;
   const EventFunction function_;
-  UnhandledEvents unhandled_;
   Refusals refusals_;
 };
 
-absl::Status CheckParking(const StoreCore& core, const JobOptions& options,
-                          const std::vector<Stream>& events) {
-  if (options.park_after < 0 || options.parked.has_value() != (options.park_after > 0)) {
-    return absl::InvalidArgumentError("to park events, set both `park_after` and `parked`");
-  }
-  if (options.parked && std::ranges::count(events, options.parked->id(), &Stream::id) > 0) {
-    return absl::InvalidArgumentError("a job cannot follow the log in which it parks events");
-  }
-  return options.parked ? core.declared().CheckHasRecords(*options.parked) : absl::OkStatus();
-}
-
-absl::StatusOr<std::unique_ptr<Job>> StartSubscriber(const std::shared_ptr<StoreCore>& core,
-                                                     const std::string& name,
-                                                     std::vector<Stream> events,
-                                                     const JobOptions& options,
-                                                     EventFunction function) {
-  ASSIGN_OR_RETURN(const auto stored, CheckpointOfJob(*core, name, std::move(events)));
-  RETURN_IF_ERROR(RetriedWork::CheckPause(options));
-  RETURN_IF_ERROR(CheckParking(*core, options, stored.streams));
-  // Two jobs with one checkpoint would each get only some of the events.
-  std::vector<std::string> names = stored.Keys();
-  names.push_back(stored.lease);
-  ASSIGN_OR_RETURN(const JobList::Claim claim, core->jobs().ClaimNames(std::move(names)));
-  ASSIGN_OR_RETURN(JobStart start, JobStart::Make(*core, stored, options));
-  return std::make_unique<LeasedJob>(
-      core, claim, stored.lease,
-      std::make_unique<Subscriber>(*core, stored, std::move(start), options, std::move(function)));
-}
-
 }  // namespace
 
-absl::StatusOr<std::unique_ptr<Job>> Store::SubscribeAsLeader(const std::string& name,
-                                                              const Stream& events, React react,
-                                                              const JobOptions& options) {
-  return SubscribeAsLeader(name, std::vector{events}, std::move(react), options);
-}
-
-absl::StatusOr<std::unique_ptr<Job>> Store::SubscribeAsLeader(const std::string& name,
-                                                              std::vector<Stream> events,
-                                                              React react,
-                                                              const JobOptions& options) {
-  return StartSubscriber(core_, name, std::move(events), options, {.react = std::move(react)});
-}
-
-absl::StatusOr<std::unique_ptr<Job>> Store::RunOutbox(const std::string& name, const Stream& events,
-                                                      Send send, const JobOptions& options) {
-  return RunOutbox(name, std::vector{events}, std::move(send), options);
-}
-
-absl::StatusOr<std::unique_ptr<Job>> Store::RunOutbox(const std::string& name,
-                                                      std::vector<Stream> events, Send send,
-                                                      const JobOptions& options) {
-  return StartSubscriber(core_, name, std::move(events), options, {.send = std::move(send)});
-}
-
-absl::StatusOr<std::unique_ptr<Job>> Store::RunOutboxOfEvents(const std::string& name,
-                                                              std::vector<Stream> events,
-                                                              SendOne send,
-                                                              const JobOptions& options) {
-  return StartSubscriber(core_, name, std::move(events), options, {.send_one = std::move(send)});
+std::unique_ptr<JobWork> MakeSubscriber(EventWork::Setup setup, EventFunction function) {
+  return std::make_unique<Subscriber>(std::move(setup), std::move(function));
 }
 
 }  // namespace engine::inline libhalo

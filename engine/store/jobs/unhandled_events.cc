@@ -19,32 +19,46 @@ std::vector<std::uint64_t> HistoriesOf(const std::vector<Stream>& streams, const
   return histories;
 }
 
-absl::StatusOr<const std::vector<Record>*> UnhandledEvents::After(
-    const MergedCheckpoint& after, StoreCore& core, const View& view,
-    const std::vector<Stream>& streams) {
+absl::StatusOr<const std::vector<Record>*> UnhandledEvents::After(const JobCursor& cursor,
+                                                                  StoreCore& core, const View& view,
+                                                                  const StoredCheckpoint& stored) {
   auto next = events_.begin();
-  while (next != events_.end() && before_ != after) {
-    before_.Pass(*next++);
+  while (next != events_.end() && before_ != cursor) {
+    before_.after.Pass(*next++);
   }
   events_.erase(events_.begin(), next);
-  before_ = after;
-  const std::vector<std::uint64_t> histories = HistoriesOf(streams, view);
-  if (!GUARD("library.rest-of-history", std::exchange(histories_, histories) == histories)) {
+  const std::vector<std::uint64_t> histories = HistoriesOf(stored.streams, view);
+  const bool goes_on = std::exchange(before_, cursor) == cursor;
+  if (!GUARD("library.rest-of-history", std::exchange(histories_, histories) == histories) ||
+      !goes_on) {
     events_.clear();
+    parked_.reset();
   }
   if (events_.empty()) {
-    const auto has_more = [&](const Stream& stream) {
-      return after.Of(stream.id()).position() < view.Find(stream.id())->position;
-    };
-    if (std::ranges::any_of(streams, has_more)) {
-      RETURN_IF_ERROR(AwaitReplication(core, view));
-    }
     RETURN_IF_ERROR(CatchOutOfMemory([&]() -> absl::Status {
-      ASSIGN_OR_RETURN(events_, ReadPage(core, view, streams, after, core.NewDeadline()));
+      ASSIGN_OR_RETURN(events_, ReadNext(core, view, stored));
       return absl::OkStatus();
     }));
   }
   return &events_;
+}
+
+absl::StatusOr<std::vector<Record>> UnhandledEvents::ReadNext(StoreCore& core, const View& view,
+                                                              const StoredCheckpoint& stored) {
+  const MergedCheckpoint& after = before_.after;
+  const auto has_more = [&](const Stream& stream) {
+    return after.Of(stream.id()).position() < view.Find(stream.id())->position;
+  };
+  if (std::ranges::any_of(stored.streams, has_more)) {
+    RETURN_IF_ERROR(AwaitReplication(core, view));
+  }
+  if (!before_.is_retry) {
+    return ReadPage(core, view, stored.streams, after, core.NewDeadline());
+  }
+  if (!parked_) {
+    parked_.emplace(EventMarks(stored).Parked(ViewReader(core.declared(), view)));
+  }
+  return parked_->ReadAfter(after, core, view);
 }
 
 }  // namespace engine::inline libhalo

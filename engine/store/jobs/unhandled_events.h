@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "engine/store/core.h"
+#include "engine/store/jobs/parked_events.h"
 
 namespace engine::inline libhalo {
 
@@ -13,16 +13,20 @@ std::vector<std::uint64_t> HistoriesOf(const std::vector<Stream>& streams, const
 // One thread at a time.
 class UnhandledEvents {
  public:
-  // Returns the events that follow `after` in the history of `view`. It blocks and fails as
+  // Returns the events that follow the cursor in the history of `view`. It blocks and fails as
   // ReadPage and AwaitReplication do.
-  absl::StatusOr<const std::vector<Record>*> After(const MergedCheckpoint& after, StoreCore& core,
+  absl::StatusOr<const std::vector<Record>*> After(const JobCursor& cursor, StoreCore& core,
                                                    const View& view,
-                                                   const std::vector<Stream>& streams);
+                                                   const StoredCheckpoint& stored);
 
  private:
-  MergedCheckpoint before_;
+  absl::StatusOr<std::vector<Record>> ReadNext(StoreCore& core, const View& view,
+                                               const StoredCheckpoint& stored);
+
+  JobCursor before_;
   std::vector<std::uint64_t> histories_;
   std::vector<Record> events_;
+  std::optional<ParkedEvents> parked_;
 };
 
 }  // namespace engine::inline libhalo

@@ -96,8 +96,42 @@ TEST_F(DueRowsTest, ManyRowsThatFailAtOnceAgainHoldUpNoLaterOne) {
     return key == "good" ? alarms.Fire()(state, key, alarm)
                          : RetryAfter({}, absl::NotFoundError("no bell"));
   };
-  const auto job = fixture.store().RunWhenDue("ring", alarms.by_time, decide).value();
+  const JobOptions at_once = {.longest_pause = std::chrono::milliseconds(1)};
+  const auto job = fixture.store().RunWhenDue("ring", alarms.by_time, decide, at_once).value();
   EXPECT_TRUE(support::WaitFor([&] { return Fired("good") == 1; }, support::Soon()));
+}
+
+TEST_F(DueRowsTest, HealthShowsForHowLongTheOldestRowHasBeenDue) {
+  using std::chrono::seconds;
+  const auto refuse = [](const Reader&, std::string_view, const Alarm&) {
+    return absl::NotFoundError("no bell");
+  };
+  const auto job = fixture.store().RunWhenDue("ring", alarms.by_time, refuse).value();
+  const auto overdue = [&] { return fixture.store().Health().jobs.at(0).overdue; };
+  fixture.Given({alarms.Set("later", fixture.now() + seconds(5))});
+  EXPECT_EQ(overdue(), seconds(0));
+  fixture.Given({alarms.Set("a", fixture.now() + seconds(-7)),
+                 alarms.Set("b", fixture.now() + seconds(-90))});
+  EXPECT_THAT(fixture.store().Metrics(),
+              HasSubstr("halo_job_overdue_seconds{lease=\"ring/by-time\"} 90\n"));
+  fixture.Given({alarms.table.Append("b", "fired")});
+  EXPECT_EQ(overdue(), seconds(7));
+  fixture.Given({alarms.Set("c", Timestamp{INT64_MIN})});
+  EXPECT_EQ(overdue(), std::chrono::years(100));
+}
+
+TEST_F(DueRowsTest, ItsEventsHaveTheJobsMetadata) {
+  test::Fixture with_log({alarms.table, alarms.by_time, Store::MetadataLog()});
+  const auto start = [&](const Metadata& metadata) {
+    return with_log.store().RunWhenDue("ring", alarms.by_time, alarms.Fire(),
+                                       {.metadata = metadata});
+  };
+  EXPECT_THAT(start({{"Actor", "bell"}}).status(), StatusIs(StatusCode::kInvalidArgument));
+  const auto job = start({{"actor", "bell"}}).value();
+  with_log.Given({alarms.Set("a", with_log.now())});
+  ASSERT_OK(with_log.Advance());
+  EXPECT_EQ(with_log.store().History(alarms.table, "a")->at(1).metadata.all(),
+            (Metadata::Values{{"actor", "bell"}, {"cause", "ring/by-time"}}));
 }
 
 TEST_F(DueRowsTest, RowsThatWaitOrChangeNothingAreDecidedOnceAndHideNoEarlierRow) {

@@ -8,7 +8,7 @@ namespace {
 TEST(FailedRowsTest, RowsThatFailAgainAndAgainTakeTurnsWithFirstRetries) {
   FailedRows failed;
   const auto fail = [&](const char* key) {
-    failed.Note({"1", key}, RetryAfter(Duration::zero(), absl::InternalError("no")), {});
+    failed.Note({"1", key}, absl::InternalError("no"), {.longest_pause = {}});
   };
   const auto ready = [&](std::size_t limit) {
     std::string keys;

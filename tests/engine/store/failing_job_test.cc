@@ -23,8 +23,8 @@ class FailingJobTest : public NumbersJobTest {
 
 TEST_F(FailingJobTest, AnOutboxOfEventsPassesARateLimitAndRepeatsOnlyWhatFailed) {
   const std::vector<int> all = AppendNumbers(10'000);
-  auto job = store->RunOutbox("hook", kNotes,
-                              [this](const Record& event, Term&) { return Receive(event); });
+  auto job = store->RunOutbox(
+      "hook", kNotes, [this](const Record& event, Term&) { return Receive(event); }, kImpatient);
   ASSERT_TRUE(AwaitHandled(all.size()));
   job->reset();
   EXPECT_EQ(received, all);
@@ -33,12 +33,13 @@ TEST_F(FailingJobTest, AnOutboxOfEventsPassesARateLimitAndRepeatsOnlyWhatFailed)
 
 TEST_F(FailingJobTest, AnOutboxOfPagesPassesARateLimit) {
   const std::vector<int> all = AppendNumbers(300);
-  auto job = store->RunOutbox("hook", {kAccounts, kNotes}, [this](const auto& events, Term&) {
+  const auto send = [this](const auto& events, Term&) {
     for (const Record& event : events) {
       RETURN_IF_ERROR(Receive(event));
     }
     return absl::OkStatus();
-  });
+  };
+  auto job = store->RunOutbox("hook", {kAccounts, kNotes}, send, kImpatient);
   ASSERT_TRUE(AwaitHandled(all.size()));
   job->reset();
   EXPECT_THAT(std::set(received.begin(), received.end()), testing::ElementsAreArray(all));
@@ -164,7 +165,10 @@ TEST_F(FailingJobTest, RefusesOptionsThatDoNotFit) {
                                {.park_after = 1, .parked = kNotes},
                                {.park_after = 1, .parked = EventLog(9, "undeclared")},
                                {.former_name = "hook"},
-                               {.former_name = "Hook"}}) {
+                               {.former_name = "Hook"},
+                               {.parallel_keys = 0},
+                               {.parallel_keys = 2},
+                               {.metadata = {{"actor", "hook"}}}}) {
     EXPECT_THAT(store->SubscribeAsLeader("hook", kNotes, {}, faulty).status(),
                 StatusIs(StatusCode::kInvalidArgument));
   }
@@ -186,11 +190,20 @@ TEST(JobPaceTest, PausesDoubleUpToTheLongestUntilThereIsProgress) {
   EXPECT_TRUE(pace.should_hand_over());
   pace.NoteProgress();
   expect_about(std::chrono::milliseconds(500));
-  for (int i = 0; i < 10; ++i) {
+  for (int i = 1; i < 10; ++i) {
     const Duration named = std::chrono::minutes(i);
     EXPECT_EQ(pace.PauseAfter(RetryAfter(named, absl::UnavailableError("503")), {}), named);
   }
   EXPECT_FALSE(pace.should_hand_over());
+}
+
+TEST(JobPaceTest, ANamedPauseIsNoShorterThanThatOfAFirstFailure) {
+  JobPace pace;
+  for (const Duration named : {Duration(-1), Duration(0), Duration(1000)}) {
+    const Duration pause = pace.PauseAfter(RetryAfter(named, absl::UnavailableError("503")), {});
+    EXPECT_GE(pause, std::chrono::milliseconds(375));
+    EXPECT_LE(pause, std::chrono::milliseconds(500));
+  }
 }
 
 }  // namespace

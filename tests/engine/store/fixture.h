@@ -103,6 +103,9 @@ struct InterceptedEngine final : Engine {
     hooked.hooks.before_begin = [this] {
       ++begins;
       support::WaitFor([this] { return !holds_writes; }, support::Soon());
+      if (refuses_writes) {
+        return absl::InvalidArgumentError("refused");
+      }
       return failures-- > 0 ? absl::UnavailableError("away") : absl::OkStatus();
     };
     // The compactor reads the empty tables at the start, and must not take the interception.
@@ -123,6 +126,7 @@ struct InterceptedEngine final : Engine {
   std::unique_ptr<Engine> behind;
   support::HookedJournal hooked{behind->journal()};
   std::atomic<bool> holds_writes = false;
+  std::atomic<bool> refuses_writes = false;
   std::atomic<int> begins = 0;
   std::atomic<int> failures = 0;
   Interception after_rows;

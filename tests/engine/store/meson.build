@@ -3,6 +3,7 @@ store_cases += files('placed_conflicts_test.cc', 'placed_numbers_test.cc', 'plac
   'history_test.cc', 'job_test.cc', 'lineage_test.cc', 'long_read_test.cc', 'open_test.cc',
   'padding_test.cc', 'quick_open_test.cc', 'repairer_test.cc', 'stop_test.cc',
   'subscription_test.cc', 'timers_test.cc', 'write_test.cc')
+store_cases += files('parallel_outbox_test.cc', 'parked_test.cc')
 store_cases += files('failing_job_test.cc', 'placed_copies_test.cc', 'placed_durability_test.cc',
   'standby_test.cc', 'connections_test.cc')
 read_models_cases += files('flat_test.cc', 'merged_test.cc', 'past_test.cc', 'read_test.cc',

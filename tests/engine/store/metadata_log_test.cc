@@ -81,6 +81,29 @@ TEST_F(MetadataTest, AReactionCarriesItOnAndNamesItsCause) {
               ElementsAre(Pair("cause", "accounts/3"), Pair("request", "r-3")));
 }
 
+TEST_F(MetadataTest, AJobsOwnNamesComeBeforeThoseOfTheEvent) {
+  Metadata::Values full = {{"actor", "ann"}};
+  for (int i = 1; i < 16; ++i) {
+    full["name-" + std::to_string(i)] = "";
+  }
+  ASSERT_OK(Commit(*store, {kAccounts.Append("a", "1")}));
+  ASSERT_OK(Commit(*store, {kAccounts.Append("a", "2")}, {.metadata = Metadata(full)}));
+  const auto note = [](const Reader&, const Record&) { return Changes{kNotes.Append("1")}; };
+  const JobOptions by_job = {.metadata = {{"actor", "job"}, {"zone", "z"}}};
+  const auto job = store->SubscribeAsLeader("note", kAccounts, note, by_job).value();
+  std::vector<Record> notes;
+  ASSERT_TRUE(support::WaitFor(
+      [&] { return (notes = store->Subscribe(kNotes).Next().value()).size() == 2; },
+      support::Soon()));
+  EXPECT_THAT(notes[0].metadata.all(),
+              ElementsAre(Pair("actor", "job"), Pair("cause", "accounts/1"), Pair("zone", "z")));
+  EXPECT_THAT(notes[1].metadata.all(),
+              testing::AllOf(testing::SizeIs(17), testing::IsSupersetOf({Pair("actor", "job")})));
+  const auto send = [](const Record&, Term&) { return absl::OkStatus(); };
+  EXPECT_THAT(store->RunOutbox("send", kAccounts, send, by_job).status(),
+              StatusIs(StatusCode::kInvalidArgument, HasSubstr("takes no metadata")));
+}
+
 TEST_F(MetadataTest, RefusesWhatItCannotStore) {
   Metadata::Values many;
   for (int i = 0; i < 17; ++i) {

@@ -3,6 +3,7 @@
 // `office WHERE WORD...` prints `done` once it has opened the store. Its words are:
 //   jobs          runs the jobs
 //   post          runs them with `post` as the new name of `mail`
+//   parks         lets `mail` send four keys at once, and park what it cannot send in the log 9
 //   release=N     gives it that number
 //   unique        declares the unique index `by-seat`
 //   extra=NAME    declares the log 9 with that name
@@ -62,8 +63,11 @@ class Office {
     }
     ASSIGN_OR_RETURN(store_, engine::Store::Open(where, streams, options));
     const bool is_renamed = std::ranges::count(words, "post") > 0;
-    return is_renamed || std::ranges::count(words, "jobs") > 0 ? StartJobs(is_renamed)
-                                                               : absl::OkStatus();
+    engine::JobOptions mail = {.former_name = is_renamed ? "mail" : ""};
+    if (std::ranges::count(words, "parks") > 0) {
+      mail = {.park_after = 1, .parked = extra_, .parallel_keys = 4};
+    }
+    return is_renamed || std::ranges::count(words, "jobs") > 0 ? StartJobs(mail) : absl::OkStatus();
   }
 
   std::string Answer(const std::string& line) {
@@ -92,7 +96,7 @@ class Office {
   }
 
  private:
-  absl::Status StartJobs(bool is_renamed) {
+  absl::Status StartJobs(const engine::JobOptions& mail) {
     const auto send = [this](const engine::Record& event, engine::Term& /*term*/) {
       if (event.payload.view() == "bad") {
         return absl::InvalidArgumentError("no address");
@@ -116,8 +120,8 @@ class Office {
       return absl::OkStatus();
     };
     ASSIGN_OR_RETURN(jobs_.emplace_back(),
-                     store_->RunOutbox(is_renamed ? "post" : "mail", {kBookings, kNotes}, send,
-                                       {.former_name = is_renamed ? "mail" : ""}));
+                     store_->RunOutbox(mail.former_name.empty() ? "mail" : "post",
+                                       {kBookings, kNotes}, send, mail));
     ASSIGN_OR_RETURN(jobs_.emplace_back(), store_->SubscribeAsLeader("count", kNotes, count));
     ASSIGN_OR_RETURN(jobs_.emplace_back(), store_->RunWhenDue("expire", kByExpiry, expire));
     ASSIGN_OR_RETURN(jobs_.emplace_back(), store_->RunAsLeader("sweeper", sweep));

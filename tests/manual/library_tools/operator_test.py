@@ -11,7 +11,7 @@ MAIL = "mail/bookings.notes"
 POST = "post/bookings.notes"
 ALL = ["count/notes", "expire/by-expiry", MAIL, "sweeper"]
 CHANGES = [["jobs", "pause", "mail"], ["jobs", "resume", "mail"], ["jobs", "skip", "mail", "1"],
-           ["jobs", "reset", "mail", "--to=1h", "--yes"],
+           ["jobs", "retry-parked", "mail"], ["jobs", "reset", "mail", "--to=1h", "--yes"],
            ["indexes", "drop", "bookings", "by-seat"], ["releases", "retire", "1"]]
 LISTS = [["jobs"], ["indexes"], ["releases"]]
 
@@ -124,6 +124,27 @@ class OperatorTest(OfficeCase):
         self.assertEqual(office.ask("remove"), "OK")
         self.assertEqual(list(jobs(store)), ALL[1:])
 
+    def test_parked_events_are_listed_skipped_and_sent_again(self):
+        words = "jobs", "parks", "extra=parked"
+        for store in self.empty_stores():
+            office = self.office(store, *words)
+            office.do("book a bad", "book a a2", "book b b1", "book a a3")
+            until(lambda: jobs(store).get(MAIL, {}).get("parked") == 3, "the key is parked")
+            until(lambda: office.show()["sent"] == "b1", "the other key goes on")
+            self.assertRegex(halo(store, "jobs"), "LAG +PARKED")
+            if not isinstance(store, Database):
+                office.stop()
+            self.assertRegex(halo(store, "jobs", "skip", "mail", "1", "--stream=bookings"),
+                             f"^{MAIL} has skipped event 1 of bookings, .* a\n")
+            self.assertEqual(halo(store, "jobs", "retry-parked", "mail"),
+                             f"{MAIL} will try 2 parked events again\n")
+            office = office if isinstance(store, Database) else self.office(store, *words)
+            until(lambda: office.show()["sent"].endswith("a2 a3")
+                  and jobs(store)[MAIL]["parked"] == 0, "they are sent in order")
+            office.stop()
+            self.assertEqual(halo(store, "jobs", "retry-parked", "mail"),
+                             f"{MAIL} has no parked events\n")
+
     def test_skip_passes_only_the_named_event_and_reset_goes_to_a_time(self):
         for store in self.empty_stores():
             office = self.working(store)
@@ -134,7 +155,7 @@ class OperatorTest(OfficeCase):
                 office.stop()
             for code, cause, *words in [
                     (2, "bookings or notes", "skip", "mail", 1),
-                    (1, "event 2 is not waiting next", "skip", "mail", 2, "--stream=bookings"),
+                    (1, "event 2 is neither parked nor waiting next", "skip", "mail", 2, "--stream=bookings"),
                     (1, "is event 1 of bookings", "skip", "mail", 2, "--stream=notes"),
                     (1, "no place in a stream", "skip", "sweeper", 1),
                     (1, "no place in a stream", "reset", "expire", "--to=1h", "--yes"),
@@ -143,7 +164,7 @@ class OperatorTest(OfficeCase):
                 self.assert_fails(cause, "halo", "jobs", *words, *store.flags, code=code)
             skip = ["jobs", "skip", "mail", "1", "--stream=bookings"]
             self.assertRegex(halo(store, *skip), f"^{MAIL} has skipped event 1 of bookings, .* a\n")
-            self.assert_fails("is not waiting next", "halo", *skip, *store.flags)
+            self.assert_fails("is neither parked nor waiting next", "halo", *skip, *store.flags)
             office = office if isinstance(store, Database) else self.office(store, "jobs")
             until(lambda: office.show()["sent"].endswith("n2 b2")
                   and jobs(store)[MAIL]["lag"] == 0, "the job goes on")
