@@ -85,9 +85,8 @@ embed = files('tools/embed.py')
 subdir('tools/precompiled')
 subdir('migrations')
 subdir('engine')
-# Another project gets the engine alone and needs none of the libraries below
-# (docs/library/building.md).
-if meson.is_subproject()
+# The engine alone needs none of the libraries below (docs/library/building.md).
+if meson.is_subproject() or not get_option('server')
   subdir_done()
 endif
 

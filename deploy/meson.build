@@ -1,11 +1,7 @@
 # What `meson install` adds to the programs (docs/operate/install.md).
-doc_dir = get_option('datadir') / 'doc/halo'
 install_data('../README.md', '../CHANGELOG.md', '../CONTRIBUTING.md', '../SECURITY.md',
   '../LICENSE', install_dir: doc_dir)
 install_subdir('examples', install_dir: doc_dir)
-install_data('../engine/examples/ledger.cc', install_dir: doc_dir / 'examples',
-  install_tag: 'devel')
-install_subdir('../engine/examples/orders', install_dir: doc_dir / 'examples', install_tag: 'devel')
 install_subdir('../docs', install_dir: doc_dir)
 # Prometheus loads the rules from here, and Debian compresses or leaves out what is documentation.
 install_subdir('helm/halo/monitoring', install_dir: get_option('datadir') / 'halo')

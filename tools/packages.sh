@@ -13,13 +13,18 @@ boost_package() {
 }
 
 # Without dpkg-dev, meson installs the library into lib64, where CMake and pkg-config do not look.
+engine_packages() {
+  echo g++ meson ninja-build pkgconf python3 ccache dpkg-dev libabsl-dev libpq-dev libpqxx-dev \
+    librocksdb-dev libsqlite3-dev libssl-dev libxxhash-dev
+}
+# A user builds a program with these.
+cmake_packages() { echo cmake make; }
 build_packages() {
-  echo g++ "clang-$(clang_version)" meson ninja-build pkgconf python3 ccache mold curl \
-    ca-certificates libpq-dev libpqxx-dev libssl-dev libabsl-dev libxxhash-dev libflatbuffers-dev \
+  engine_packages
+  echo "clang-$(clang_version)" mold curl ca-certificates libflatbuffers-dev \
     flatbuffers-compiler "$(boost_package)" prometheus-cpp-dev zlib1g-dev \
     libspdlog-dev libfmt-dev libcli11-dev libgtest-dev libgmock-dev librapidcheck-dev \
-    libbenchmark-dev libcurl4-openssl-dev libre2-dev libicu-dev libsqlite3-dev libmimalloc-dev \
-    liblz4-dev librocksdb-dev dpkg-dev
+    libbenchmark-dev libcurl4-openssl-dev libre2-dev libicu-dev libmimalloc-dev liblz4-dev
 }
 postgres_packages() { echo postgresql postgresql-client; }
 # Debian 12 has promtool in the server's package; later releases give it one of its own.
@@ -97,15 +102,20 @@ setup() {
   if ((${#missing[@]} == 0)); then
     return 0
   fi
-  local as_root=()
+  local as_root
+  find_root "these packages are missing, and installing needs root: ${missing[*]}"
+  echo "dev: installing ${missing[*]}"
+  install_packages "${missing[@]}"
+}
+
+# find_root COMPLAINT: sets `as_root` to the words that run a command as root.
+find_root() {
+  as_root=()
   if ((EUID != 0)); then
-    command -v sudo >/dev/null ||
-      die "these packages are missing, and installing needs root: ${missing[*]}"
+    command -v sudo >/dev/null || die "$1"
     as_root=(sudo)
     [[ -t 0 ]] || as_root=(sudo -n)
   fi
-  echo "dev: installing ${missing[*]}"
-  install_packages "${missing[@]}"
 }
 
 install_packages() {

@@ -1,4 +1,9 @@
-# The files by which pkg-config and CMake find the installed library.
+# The installed library's examples, and the files by which pkg-config and CMake find it.
+
+doc_dir = get_option('datadir') / 'doc/halo'
+install_data('../examples/ledger.cc', install_dir: doc_dir / 'examples',
+  install_tag: 'devel')
+install_subdir('../examples/orders', install_dir: doc_dir / 'examples', install_tag: 'devel')
 
 # Both files find the prefix from their own place, so the installed tree can move. Meson leaves a
 # directory absolute only if it is outside the prefix, and then nothing can.
