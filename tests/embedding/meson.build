@@ -67,8 +67,12 @@ foreach name, part : {
     depends: part['depends'])
 endforeach
 
+bookings = executable('bookings', files('pages/bookings.cc'), override_options: unoptimised,
+  dependencies: store_dep)
 test('library_pages', python,
   args: [files('../run_unittest.py'), meson.current_source_dir() / 'pages'],
-  env: {'HALO_TEST_PROGRAMS': halo.full_path(), 'BUILD': meson.project_build_root()},
-  depends: [halo, halo_engine_lib, disk_libs], protocol: 'gtest', suite: ['e2e', 'library'],
-  is_parallel: false, timeout: 600)
+  env: {'HALO_TEST_PROGRAMS': ':'.join([halo.full_path(), bookings.full_path(),
+                                        ledger_example.full_path()]),
+        'BUILD': meson.project_build_root()},
+  depends: [halo, bookings, ledger_example, halo_engine_lib, disk_libs], protocol: 'gtest',
+  suite: ['e2e', 'library'], is_parallel: false, timeout: 600)

@@ -28,6 +28,7 @@ SINGLE_BLOCKS = {
 ALL_BLOCKS = {
     "moving.md": ["sh"],  # library_tools
     "orders.md": ["sh", "fbs"],  # library_pages
+    "sql-states.md": ["sh"],  # library_pages
     "tools.md": ["sh"],  # library_tools
 }
 
@@ -38,7 +39,7 @@ class ReadmeCodeTest(unittest.TestCase):
         self.assertIn(code, (ROOT / "engine/examples/ledger.cc").read_text())
 
     def test_its_first_command_serves_the_things_to_try(self):
-        """The second command runs the tests, and .ci/run calls it."""
+        """The second runs the tests, and .ci/run calls it. tests/deploy installs the library."""
         run = steps(README)[0].commands.split("#")[0]
         with contextlib.ExitStack() as cleanup:
             reader = Reader(cleanup)
