@@ -14,7 +14,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "manual"))
 from reader import ROOT, Reader, Step, fenced, page, steps  # noqa: E402
 
 PAGE = page("library/orders.md")
-PACKAGED = "/usr/share/doc/libhalo-engine-dev"
+INSTALLED = "/usr/local/share/doc/halo"
 
 
 def without_indents(code: str) -> str:
@@ -28,9 +28,9 @@ class OrdersPageTest(unittest.TestCase):
         build, *others = (Step(*map(textwrap.dedent, step))
                           for step in steps(PAGE))
         # The reader's shell would not wait for the compiler on a busy machine.
-        self.assertIn(PACKAGED, build.commands)
+        self.assertIn(INSTALLED, build.commands)
         subprocess.run(
-            ["bash", "-ec", build.commands.replace(PACKAGED, str(prefix / "share/doc/halo"))],
+            ["bash", "-ec", build.commands.replace(INSTALLED, str(prefix / "share/doc/halo"))],
             cwd=reader.folder, env=os.environ | {"CMAKE_PREFIX_PATH": str(prefix)}, check=True)
         for step in others:
             reader.follow(step)
