@@ -1,4 +1,4 @@
-"""What `./dev build` compiles after an edit, and when a warning stops it, in a tiny project."""
+"""What `./dev` compiles and installs, and when a warning stops it, in a tiny project."""
 
 import json
 import os
@@ -58,6 +58,31 @@ class BuildTest(RepositoryTestCase):
         self.edit_a("missing")
         self.build(code=1)
         self.assertIn("a.cc:3", self.output)
+
+    def test_library_is_built_once_for_every_prefix(self):
+        self.write("meson.build", self.project + """
+assert(not get_option('server'))
+executable('sum', 'a.cc', 'b.cc', 'main.cc', install: true)
+""")
+
+        def library(*prefix, **settings):
+            return subprocess.run(
+                [self.tree / "dev", "library", *prefix], cwd=self.tree / "build", text=True,
+                env={"PATH": os.environ["PATH"], "CCACHE_DIR": self.tree / "build-cache",
+                     **settings}, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        (self.tree / "build").mkdir(exist_ok=True)
+        self.assertIn(f"export CMAKE_PREFIX_PATH={self.tree}/build/my\\ own\n",
+                      library("my own").stdout)
+        self.assertEqual(subprocess.run([self.tree / "build/my own/bin/sum"]).returncode, 11)
+
+        printed = library(DESTDIR="staged").stdout
+        self.assertIn("no work to do", printed)
+        self.assertNotIn("export", printed)
+        self.assertTrue((self.tree / "build/staged/usr/local/bin/sum").exists())
+
+        self.assertIn("a.cc is not a folder", library("../a.cc/below").stdout)
+        for wrong in ["--prefix=x"], [""], ["a", "b"]:
+            self.assertEqual(library(*wrong, DESTDIR="staged").returncode, 2)
 
     def test_precompiled_header_leaves_nothing_to_build(self):
         self.write("meson.build", self.project + """
