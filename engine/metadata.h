@@ -26,6 +26,13 @@ class Metadata {
     const auto found = all().find(name);
     return found == all().end() ? std::string_view() : found->second;
   }
+  // Adds a name, or replaces its value. Copies keep what they had. What Get and all have returned
+  // is no longer valid.
+  void Set(std::string_view name, std::string_view value) {
+    Values values = all();
+    values[std::string(name)] = value;
+    *this = Metadata(std::move(values));
+  }
   const Values& all() const {
     static const auto* const none = new Values();
     return values_ == nullptr ? *none : *values_;

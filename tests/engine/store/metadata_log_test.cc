@@ -20,6 +20,16 @@ class MetadataTest : public LibraryTest {
   }
 };
 
+TEST(MetadataLogTest, SetAddsOrReplacesAndLeavesCopiesAlone) {
+  Metadata metadata;
+  metadata.Set("actor", "ann");
+  const Metadata copy = metadata;
+  metadata.Set("for", metadata.Get("actor"));
+  metadata.Set("actor", "bob");
+  EXPECT_THAT(metadata.all(), ElementsAre(Pair("actor", "bob"), Pair("for", "ann")));
+  EXPECT_THAT(copy.all(), ElementsAre(Pair("actor", "ann")));
+}
+
 TEST(MetadataLogTest, EachRecordHasThatOfItsWriteHoweverTheWritesAreSpread) {
   support::SeededRandom random;
   test::Fixture fixture({kAccounts, kNotes, Store::MetadataLog()});
