@@ -58,37 +58,36 @@ class Reader {
     return state == nullptr ? State() : *state;
   }
   // Calls `visit(std::string_view key, const State&)` for each key with the prefix, in byte order.
+  // It treats an absl::Status as Scan does, and ignores any other result.
   template <class State, class Visit>
-  void ForEach(const Table<State>& table, std::string_view prefix, Visit visit) const {
-    VisitStates(table, prefix, [&visit](std::string_view key, const void* state) {
-      visit(key, *static_cast<const State*>(state));
-    });
+  auto ForEach(const Table<State>& table, std::string_view prefix, Visit visit) const {
+    const auto visit_any = [&visit](std::string_view key, const State& state) {
+      if constexpr (kIsStatus<decltype(visit(key, state))>) {
+        return visit(key, state);
+      } else {
+        visit(key, state);
+      }
+    };
+    return Scan(table, {.prefix = std::string(prefix)}, visit_any);
   }
 
   // Each Scan calls `visit(std::string_view key, const State&)` for the rows in the range. If that
-  // returns false, the scan ends. It costs O(log rows), and then what it visits.
+  // returns false, the scan ends. If it returns an absl::Status, the scan ends at the first error
+  // and returns that, or else OK. It costs O(log rows), and then what it visits.
   template <class State, class Visit>
-  void Scan(const Table<State>& table, const Range& range, Visit visit) const {
-    VisitRange(table, {}, range, [&](std::string_view, std::string_view key, const void* state) {
-      return GoesOn(visit, key, *static_cast<const State*>(state));
-    });
+  auto Scan(const Table<State>& table, const Range& range, Visit visit) const {
+    return ScanRows<State>(table, {}, range, WithoutIndexKey<State>(visit));
   }
   // Visits the rows that have `index_key`. The range is one of the rows' keys.
   template <class State, class Visit>
-  void Scan(const Index<State>& index, std::string_view index_key, const Range& range,
+  auto Scan(const Index<State>& index, std::string_view index_key, const Range& range,
             Visit visit) const {
-    VisitRange(index, index_key, range,
-               [&](std::string_view, std::string_view key, const void* state) {
-                 return GoesOn(visit, key, *static_cast<const State*>(state));
-               });
+    return ScanRows<State>(index, index_key, range, WithoutIndexKey<State>(visit));
   }
   // The range is one of the index's keys, and `visit` gets that key as its first argument.
   template <class State, class Visit>
-  void Scan(const Index<State>& index, const Range& range, Visit visit) const {
-    VisitRange(index, {}, range,
-               [&](std::string_view index_key, std::string_view key, const void* state) {
-                 return GoesOn(visit, index_key, key, *static_cast<const State*>(state));
-               });
+  auto Scan(const Index<State>& index, const Range& range, Visit visit) const {
+    return ScanRows<State>(index, {}, range, visit);
   }
 
   // Returns the key of the first row that has `index_key`, or an empty text.
@@ -129,7 +128,6 @@ class Reader {
   virtual std::uint32_t oldest_release() const { return 0; }
 
  protected:
-  using StateVisitor = std::function<void(std::string_view key, const void* state)>;
   using RowVisitor =
       absl::FunctionRef<bool(std::string_view index_key, std::string_view key, const void* state)>;
   using IndexKey = std::optional<std::string_view>;
@@ -138,19 +136,40 @@ class Reader {
  private:
   friend class PersonKeys;
 
-  template <class Visit, class... Arguments>
-  static bool GoesOn(Visit& visit, const Arguments&... arguments) {
-    if constexpr (std::is_void_v<decltype(visit(arguments...))>) {
-      visit(arguments...);
-      return true;
-    } else {
-      return visit(arguments...);
+  template <class Result>
+  static constexpr bool kIsStatus = std::is_same_v<std::remove_cvref_t<Result>, absl::Status>;
+
+  template <class State, class Visit>
+  static auto WithoutIndexKey(Visit& visit) {
+    return [&visit](std::string_view /*index_key*/, std::string_view key,
+                    const State& state) -> decltype(auto) { return visit(key, state); };
+  }
+
+  // It returns a status only if `visit` does, so that no other caller has one to ignore.
+  template <class State, class Visit>
+  auto ScanRows(const Stream& of, IndexKey index_key, const Range& range, Visit&& visit) const {
+    using Result = std::invoke_result_t<Visit&, std::string_view&, std::string_view&, const State&>;
+    absl::Status status;
+    const auto goes_on = [&](std::string_view entry, std::string_view key,
+                             const void* row) -> bool {
+      const State& state = *static_cast<const State*>(row);
+      if constexpr (kIsStatus<Result>) {
+        status = visit(entry, key, state);
+        return status.ok();
+      } else if constexpr (std::is_void_v<Result>) {
+        visit(entry, key, state);
+        return true;
+      } else {
+        return visit(entry, key, state);
+      }
+    };
+    VisitRange(of, index_key, range, goes_on);
+    if constexpr (kIsStatus<Result>) {
+      return status;
     }
   }
 
   virtual const void* FindState(const Stream& table, std::string_view key) const = 0;
-  virtual void VisitStates(const Stream& table, std::string_view prefix,
-                           const StateVisitor& visit) const = 0;
   virtual void VisitRange(const Stream& /*of*/, IndexKey /*index_key*/, const Range& /*range*/,
                           RowVisitor /*visit*/) const {}
   virtual std::size_t CountRange(const Stream& /*of*/, IndexKey /*index_key*/,

@@ -232,15 +232,6 @@ absl::Status ViewReader::CheckComplete(const Place& place, const Layer& layer) c
   return refusal;
 }
 
-void ViewReader::VisitStates(const Stream& table, std::string_view prefix,
-                             const StateVisitor& visit) const {
-  VisitRange(table, {}, {.prefix = std::string(prefix)},
-             [&visit](std::string_view /*index_key*/, std::string_view key, const void* state) {
-               visit(key, state);
-               return true;
-             });
-}
-
 void ViewReader::VisitRange(const Stream& of, IndexKey index_key, const Range& range,
                             RowVisitor visit) const {
   const Place* place = Locate(of);

@@ -66,8 +66,6 @@ class ViewReader final : public Reader {
   };
 
   const void* FindState(const Stream& table, std::string_view key) const override;
-  void VisitStates(const Stream& table, std::string_view prefix,
-                   const StateVisitor& visit) const override;
   std::size_t CountRange(const Stream& of, IndexKey index_key,
                          std::string_view prefix) const override;
   SealingKeys* sealing_keys() const override { return sealing_keys_; }

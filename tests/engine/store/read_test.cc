@@ -26,6 +26,35 @@ TEST_F(LibraryTest, AReadFailsWithTheErrorThatItsFunctionReturns) {
   EXPECT_OK(store->Read([](const Reader& state) { return state.Get(kAccounts, "a"); }));
 }
 
+TEST(ScanTest, EndsAtTheErrorOfItsVisitorAndReturnsIt) {
+  const Index<int> all(kAccounts, "all", [](int) { return "all"; });
+  const auto store = Store::Open(":memory:", {kAccounts, all}).value();
+  ASSERT_OK(Commit(*store, {kAccounts.Append("a", "1"), kAccounts.Append("b", "-1"),
+                            kAccounts.Append("c", "1")}));
+  std::string seen;
+  const auto check = [&seen](std::string_view key, int sum) {
+    seen += key;
+    return sum > 0 ? absl::OkStatus() : absl::OutOfRangeError("overdrawn");
+  };
+  const auto check_entry = [&](std::string_view, std::string_view key, int sum) {
+    return check(key, sum);
+  };
+  ASSERT_OK(store->Read([&](const Reader& state) {
+    EXPECT_THAT(
+        (std::vector{state.Scan(kAccounts, {}, check), state.Scan(all, "all", {}, check),
+                     state.Scan(all, {}, check_entry), state.ForEach(kAccounts, "", check)}),
+        testing::Each(StatusIs(StatusCode::kOutOfRange, "overdrawn")));
+    EXPECT_OK(state.Scan(kAccounts, {.after = "b"}, check));
+    EXPECT_OK(state.ForEach(kAccounts, "none", check));
+    EXPECT_EQ(std::exchange(seen, ""), "ababababc");
+    const auto is_good = [&](std::string_view key, int sum) { return check(key, sum).ok(); };
+    static_assert(std::is_void_v<decltype(state.Scan(kAccounts, {}, is_good))>);
+    state.Scan(kAccounts, {}, is_good);
+    state.ForEach(kAccounts, "", is_good);
+  }));
+  EXPECT_EQ(seen, "ababc");
+}
+
 TEST_F(LibraryTest, AStopTokenEndsReadsThatWaitForTheDatabase) {
   Sql("alter table halo_journal rename to away");
   Answers answers;
