@@ -1,5 +1,5 @@
-// Tables whose events are FlatBuffers. Only programs that include this header need that library.
-// docs/library/flatbuffers.md is its manual.
+// Tables whose events or states are FlatBuffers. Only programs that include this header need that
+// library. docs/library/flatbuffers.md is its manual.
 
 #pragma once
 
@@ -12,6 +12,7 @@
 
 #include <absl/status/statusor.h>
 #include <flatbuffers/flatbuffers.h>
+#include <flatbuffers/minireflect.h>
 
 #include "engine/table.h"
 
@@ -56,6 +57,65 @@ inline const char* NoFileIdentifier() {
   return nullptr;
 }
 
+// Private to Halo. It has what the tables below do with the bytes of the type Root.
+template <class Root>
+struct FlatPayloads {
+  // `bytes` must be aligned as a record's are.
+  static auto Unpack(std::string_view bytes) {
+    using Object = typename Root::NativeTableType;
+    const absl::StatusOr<const Root*> root = DecodeFlat<Root>(bytes);
+    if (!root.ok()) {
+      return absl::StatusOr<Object>(root.status());
+    }
+    Object object;
+    (*root)->UnPackTo(&object);
+    return absl::StatusOr<Object>(std::move(object));
+  }
+
+  static std::string Normalize(std::string_view payload) {
+    if constexpr (requires { typename Root::NativeTableType; }) {
+      if (const auto object = Unpack(payload); object.ok()) {
+        return EncodeFlat(*object);
+      }
+    }
+    return std::string(payload);
+  }
+
+  static std::string Describe(std::string_view payload) {
+    std::string text;
+    flatbuffers::EscapeString(payload.data(), payload.size(), &text, /*allow_non_utf8=*/true,
+                              /*natural_utf8=*/false);
+    if (!DecodeFlat<Root>(payload).ok()) {
+      return text + " (no valid FlatBuffer)";
+    }
+    if constexpr (requires { Root::MiniReflectTypeTable(); }) {
+      const std::string normal = Normalize(payload);
+      return flatbuffers::FlatBufferToString(reinterpret_cast<const std::uint8_t*>(normal.data()),
+                                             Root::MiniReflectTypeTable());
+    } else {
+      return text + " (run flatc with --reflect-names to see the fields)";
+    }
+  }
+};
+
+// Returns the codec of a state that is an object of `flatc --gen-object-api`, such as BookingT. It
+// verifies what it loads. Two states are equal if their bytes are, so it needs no `--gen-compare`.
+// It keeps the other members of `codec`, as in `FlatCodec<BookingT>({.version = 2})`.
+template <class Object>
+StateCodec<Object> FlatCodec(StateCodec<Object> codec = {}) {
+  static_assert(std::derived_from<Object, flatbuffers::NativeTable>,
+                "the state must be an object of flatc --gen-object-api, whose name ends in T");
+  codec.save = [](const Object& state) { return EncodeFlat(state); };
+  // The copy is aligned, which a part of a snapshot need not be.
+  codec.load = [](std::string_view saved) {
+    return FlatPayloads<typename Object::TableType>::Unpack(std::string(saved));
+  };
+  codec.equal = [](const Object& one, const Object& other) {
+    return EncodeFlat(one) == EncodeFlat(other);
+  };
+  return codec;
+}
+
 // An EventTable whose events have the root type Event. Bytes that do not verify never commit.
 //
 // If the schema has a file_identifier, name its generated function last, as in
@@ -68,7 +128,9 @@ class FlatTable : public EventTable<State> {
   // time. It returns the next State, or a StatusOr of it, which must not point into the event.
   template <class Function>
   FlatTable(std::uint32_t number, std::string name, Function evolve, StateCodec<State> codec = {})
-      : EventTable<State>(number, std::move(name), Decoding(std::move(evolve)), std::move(codec)) {}
+      : EventTable<State>(number, std::move(name), Decoding(std::move(evolve)), std::move(codec)) {
+    Stream::SetTypeOfPayloads<FlatPayloads<Event>>();
+  }
 
   Change Append(std::string key, flatbuffers::FlatBufferBuilder& builder,
                 flatbuffers::Offset<Event> event) const {
@@ -78,6 +140,28 @@ class FlatTable : public EventTable<State> {
     requires std::same_as<typename Object::TableType, Event>
   Change Append(std::string key, const Object& event) const {
     return EventTable<State>::Append(std::move(key), EncodeFlat(event, kIdentifier()));
+  }
+  // If Event's only field is a union, of any name, this appends the event that has `member` there.
+  // If the union has no such member, the write fails with kInvalidArgument.
+  template <std::derived_from<flatbuffers::NativeTable> Member>
+    requires(!std::same_as<typename Member::TableType, Event>)
+  Change Append(std::string key, Member member) const {
+    typename Event::NativeTableType event;
+    static_assert(kHasOneField<decltype(event)>,
+                  "Append takes a member of a union only if that union is the event's only field; "
+                  "append the whole event instead");
+    auto& [field] = event;
+    static_assert(
+        requires { field.Set(std::move(member)); },
+        "the event's field is no union, or has one type twice; append the whole event instead");
+    field.Set(std::move(member));
+    Change change = Append(std::move(key), event);
+    // The generated code does not show the compiler which members a union has.
+    if (field.value == nullptr) {
+      change.fault = absl::InvalidArgumentError(
+          "Append got an object that is no member of the union in the events of " + this->name());
+    }
+    return change;
   }
 
   // These three are private to Halo. They hide those of Stream.
@@ -115,6 +199,15 @@ class FlatTable : public EventTable<State> {
   }();
 
  private:
+  struct AnyField {
+    template <class Field>
+    operator Field() const;  // NOLINT(google-explicit-constructor): It stands for any field.
+  };
+  // The first pair of braces is for the object's base class.
+  template <class Object>
+  static constexpr bool kHasOneField =
+      requires { Object{{}, AnyField()}; } && !requires { Object{{}, AnyField(), AnyField()}; };
+
   template <class Function>
   static typename EventTable<State>::Evolve Decoding(Function evolve) {
     typename EventTable<State>::Evolve decoding = [evolve = std::move(evolve)](
@@ -123,6 +216,33 @@ class FlatTable : public EventTable<State> {
     };
     decoding.needs_place = kNeedsPlace<Function, State>;
     return decoding;
+  }
+};
+
+// A StateTable whose states are objects of `flatc --gen-object-api`, such as ShowT. Bytes that do
+// not verify never commit. Its codec is `FlatCodec(codec)`. The retention works as that of a
+// StateTable, and the identifier as that of a FlatTable.
+template <class Object, const char* (*kIdentifier)() = NoFileIdentifier>
+class FlatStateTable : public StateTable<Object> {
+  static_assert(std::derived_from<Object, flatbuffers::NativeTable>,
+                "the state must be an object of flatc --gen-object-api, whose name ends in T");
+  using Payloads = FlatPayloads<typename Object::TableType>;
+
+ public:
+  template <class = void>
+  FlatStateTable(std::uint32_t number, std::string name, StateCodec<Object> codec = {})
+      : StateTable<Object>(number, std::move(name), Payloads::Unpack, FlatCodec(std::move(codec))) {
+    Stream::SetTypeOfPayloads<Payloads>();
+  }
+  FlatStateTable(std::uint32_t number, std::string name, Duration retention,
+                 StateCodec<Object> codec = {})
+      : StateTable<Object>(number, std::move(name), Payloads::Unpack, retention,
+                           FlatCodec(std::move(codec))) {
+    Stream::SetTypeOfPayloads<Payloads>();
+  }
+
+  Change Put(std::string key, const Object& state) const {
+    return StateTable<Object>::Put(std::move(key), EncodeFlat(state, kIdentifier()));
   }
 };
 

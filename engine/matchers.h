@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include <algorithm>
 #include <ostream>
 #include <string>
 
@@ -12,32 +13,75 @@
 
 namespace engine::inline libhalo {
 
+// GoogleTest prints with these three. The first shows the fields of a FlatBuffer, if flatc has got
+// `--reflect-names`.
 inline void PrintTo(const Change& change, std::ostream* out) {
-  *out << change.stream.name() << "[" << ::testing::PrintToString(change.key) << "] "
-       << (change.removes ? "is removed" : "gets " + ::testing::PrintToString(change.payload));
+  *out << change.stream.name() << "[" << ::testing::PrintToString(change.key) << "] ";
+  if (const auto describe = change.stream.definition().describe; change.removes) {
+    *out << "is removed";
+  } else {
+    *out << "gets "
+         << (describe ? describe(change.payload) : ::testing::PrintToString(change.payload));
+  }
+}
+inline void PrintTo(const absl::StatusOr<Changes>& written, std::ostream* out) {
+  *out << (written.ok() ? "commits " + ::testing::PrintToString(*written)
+                        : "is refused with " + written.status().ToString());
+}
+template <class Result>
+void PrintTo(const absl::StatusOr<Outcome<Result>>& written, std::ostream* out) {
+  *out << (written.ok() ? "commits " + ::testing::PrintToString(written->changes) +
+                              " and returns " + ::testing::PrintToString(written->result)
+                        : "is refused with " + written.status().ToString());
 }
 
 }  // namespace engine::inline libhalo
 
 namespace engine::test::inline libhalo {
 
+// These three are private to Halo.
+inline absl::StatusOr<Changes> ChangesOfWrite(const absl::StatusOr<Changes>& written) {
+  return written;
+}
+template <class Result>
+absl::StatusOr<Changes> ChangesOfWrite(const absl::StatusOr<Outcome<Result>>& written) {
+  HALO_RETURN_IF_ERROR(written.status());
+  return written->changes;
+}
+inline bool IsSameChange(const Change& one, const Change& other) {
+  const auto normalize = one.stream.definition().normalize;
+  return one.stream.name() == other.stream.name() && one.key == other.key &&
+         one.removes == other.removes && one.fault == other.fault &&
+         (one.payload == other.payload ||
+          (normalize != nullptr && normalize(one.payload) == normalize(other.payload)));
+}
+
 // Matches a write that has failed with this code.
-MATCHER_P(IsRefused, code, "is refused with " + absl::StatusCodeToString(code)) {
-  *result_listener << (arg.ok() ? "it commits " + ::testing::PrintToString(*arg)
-                                : arg.status().ToString());
+MATCHER_P(IsRefused, code,
+          (negation ? "is not refused with " : "is refused with ") +
+              absl::StatusCodeToString(code)) {
   return arg.status().code() == code;
 }
 
-// Matches a write that has committed exactly these changes, in this order.
-inline ::testing::Matcher<const absl::StatusOr<Changes>&> Commits(const Changes& changes) {
-  const auto text_of = [](const absl::StatusOr<Changes>& written) {
-    std::vector<std::string> lines;
-    for (const Change& change : written.value_or(Changes())) {
-      lines.push_back(::testing::PrintToString(change));
-    }
-    return written.ok() ? lines : std::vector{written.status().ToString()};
-  };
-  return ::testing::ResultOf(text_of, ::testing::ElementsAreArray(text_of(changes)));
+// Private to Halo. A macro's matcher cannot take a list in braces, so Commits makes this one.
+MATCHER_P(CommitsChanges, changes,
+          (negation ? "does not commit " : "commits ") + ::testing::PrintToString(changes)) {
+  const absl::StatusOr<Changes> written = ChangesOfWrite(arg);
+  if (!written.ok()) {
+    return false;
+  }
+  const auto [actual, expected] = std::ranges::mismatch(*written, changes, IsSameChange);
+  if (actual != written->end() && expected != changes.end() && changes.size() > 1) {
+    *result_listener << "where change #" << actual - written->begin()
+                     << " is the first to differ: " << ::testing::PrintToString(*actual);
+  }
+  return actual == written->end() && expected == changes.end();
+}
+
+// Matches a write that has committed exactly these changes, in this order. Two FlatBuffers of a
+// table of engine/flat.h are the same if their objects are, however they were built.
+inline auto Commits(const Changes& changes) {
+  return CommitsChanges(changes);
 }
 
 }  // namespace engine::test::inline libhalo

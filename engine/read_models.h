@@ -111,12 +111,21 @@ class DueIndex : public Index<State> {
   template <class Function>
   DueIndex(const Table<State>& table, std::string name, Function time_of,
            std::optional<std::uint16_t> version = {})
-      : Index<State>(
-            table, std::move(name),
-            [time_of = std::move(time_of)](const State& state) {
-              return DueKeyOf(std::invoke(time_of, state));
-            },
-            version) {}
+      : Index<State>(DefineDue(table, std::move(name), std::move(time_of), version)) {}
+
+ private:
+  template <class Function>
+  static Stream::Definition DefineDue(const Stream& table, std::string name, Function time_of,
+                                      std::optional<std::uint16_t> version) {
+    const auto due_time = [time_of = std::move(time_of)](const void* state) {
+      return std::optional<Timestamp>(std::invoke(time_of, *static_cast<const State*>(state)));
+    };
+    Stream::Definition index = Index<State>::Define(
+        table, std::move(name),
+        [due_time](const State& state) { return DueKeyOf(due_time(&state)); }, version);
+    index.due_time = due_time;
+    return index;
+  }
 };
 
 // Whether a write has failed because another row has its key in this unique index.

@@ -90,6 +90,12 @@ class Stream {
     std::function<absl::StatusOr<std::vector<std::string>>(const Record&)> keys_of_event = {};
     bool is_unique = false;
     std::uint32_t binds_since = 0;
+    std::function<std::optional<Timestamp>(const void*)> due_time = {};  // A DueIndex has this.
+
+    // A stream whose payloads have a type has these two, for the matchers of a test. The second
+    // gives equal values the same bytes.
+    std::string (*describe)(std::string_view payload) = nullptr;
+    std::string (*normalize)(std::string_view payload) = nullptr;
   };
 
   const Definition& definition() const { return *definition_; }
@@ -125,6 +131,15 @@ class Stream {
     return definition;
   }
 
+  // Only a constructor may call this, because a store knows a stream by its definition's address.
+  template <class Payloads>
+  void SetTypeOfPayloads() {
+    Definition typed = *definition_;
+    typed.describe = Payloads::Describe;
+    typed.normalize = Payloads::Normalize;
+    *this = Stream(std::move(typed));
+  }
+
  private:
   std::shared_ptr<const Definition> definition_;
 };
@@ -135,6 +150,7 @@ struct [[nodiscard]] Change {
   std::string key;
   std::string payload;
   bool removes = false;
+  absl::Status fault = {};  // Why no payload could be made. A write of this change fails with it.
 };
 using Changes = std::vector<Change>;
 

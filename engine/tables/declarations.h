@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
@@ -34,7 +35,7 @@ struct Place {
   std::string facts;  // All its facts in a footprint begin with this.
 };
 
-// Immutable.
+// Thread-safe. Only TryAllCodecs changes it.
 class Declarations {
  public:
   Declarations() = default;
@@ -61,7 +62,13 @@ class Declarations {
   // Fails as Locate does, and also for an index or a derived table.
   absl::Status CheckHasRecords(const Stream& stream) const;
 
+  // A write saves and loads its new states of the tables on disk. After this call, which a test's
+  // fixture makes, it does so for every table that has a codec.
+  void TryAllCodecs() const { *tries_all_codecs_ = true; }
+  bool tries_all_codecs() const { return *tries_all_codecs_; }
+
  private:
+  std::shared_ptr<std::atomic<bool>> tries_all_codecs_ = std::make_shared<std::atomic<bool>>();
   std::vector<Stream> streams_;
   std::vector<TableSpecPtr> tables_;
   std::vector<Place> places_;

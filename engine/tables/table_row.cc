@@ -119,7 +119,8 @@ absl::StatusOr<std::string> SaveState(const Stream& table, const TableRow& row) 
   RETURN_IF_ERROR(RunUserCode(AllowedCalls::kNone, [&]() -> absl::Status {
     bytes = codec.save(row.state.get());
     ASSIGN_OR_RETURN(const Stream::Definition::State loaded, codec.load(bytes));
-    return GUARD("library.saved-state", codec.equal(row.state.get(), loaded.get()))
+    // Open lets only a store that keeps no saved state do without `equal`.
+    return !codec.equal || GUARD("library.saved-state", codec.equal(row.state.get(), loaded.get()))
                ? absl::OkStatus()
                : absl::InternalError("it loads as another state; mend the StateCodec");
   }));

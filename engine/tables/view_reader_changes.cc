@@ -24,6 +24,7 @@ absl::Status RefusalOfTrial(const Stream& stream, const absl::Status& why) {
 }  // namespace
 
 absl::Status CheckChange(const Change& change) {
+  RETURN_IF_ERROR(change.fault);
   const Stream::Definition& stream = change.stream.definition();
   if (change.key.empty() == stream.spec.keyed || change.key.size() > kMaxKeyBytes) {
     return absl::InvalidArgumentError(
@@ -263,10 +264,12 @@ absl::Status ViewReader::TryIndexes(Trial& trial) {
 absl::Status ViewReader::TrySaving(const Trial& trial) const {
   for (const auto& [fact, replaced] : trial.replaced) {
     const TableRow* row = changed_.at(fact).row.get();
-    if (row == nullptr || GUARD("disk.trial-saves", replaced.place->table->disk == nullptr)) {
+    const Stream& table = replaced.place->declared;
+    const bool is_tested = declared_.tries_all_codecs() && table.definition().save;
+    if (row == nullptr ||
+        (!is_tested && GUARD("disk.trial-saves", replaced.place->table->disk == nullptr))) {
       continue;
     }
-    const Stream& table = replaced.place->declared;
     if (const auto saved = SaveState(table, *row); !saved.ok()) {
       return IsOutOfMemory(saved.status())
                  ? saved.status()

@@ -52,8 +52,9 @@ class FragmentsTest(unittest.TestCase):
             dict(fenced((ROOT / "docs/library/flatbuffers.md").read_text()))["fbs"])
         packages = next(install(home).rglob("halo-engine.pc")).parent
         subprocess.run(
-            ["bash", "-ec", "flatc --cpp --gen-object-api payments.fbs; g++ -std=c++20 "
-             "fragments.cc -o fragments $(pkg-config --cflags --libs halo-engine-disk gmock)"],
+            ["bash", "-ec", "flatc --cpp --gen-object-api --reflect-names payments.fbs; "
+             "g++ -std=c++20 fragments.cc -o fragments "
+             "$(pkg-config --cflags --libs halo-engine-disk gmock)"],
             cwd=home, env=os.environ | {"PKG_CONFIG_PATH": str(packages)}, check=True)
         for number, (name, code, shown) in enumerate(found):
             if not IS_GLOBAL.search(code):

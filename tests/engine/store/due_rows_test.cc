@@ -60,6 +60,42 @@ TEST_F(DueRowsTest, ARowFiresOnceWhenItsTimeHasCome) {
   EXPECT_THAT((std::vector{Fired("past"), Fired("soon"), Fired("moved")}), ElementsAre(1, 1, 1));
 }
 
+TEST(AdvanceTest, EachTimerOfAChainFiresAtItsOwnTimeWhileARowFails) {
+  using std::chrono::minutes;
+  const Alarms alarms;
+  const DueIndex<int> limits_by_time(kLimits, "limits-by-time",
+                                     [](int minute) { return Timestamp{0} + minutes(minute); });
+  test::Fixture fixture({alarms.table, alarms.by_time, kLimits, limits_by_time, kNotes},
+                        Timestamp{0});
+  const auto note = [](const Reader& state) {
+    return kNotes.Append(std::to_string(state.now().micros / 60'000'000));
+  };
+  const auto ring = [&](const Reader& state, std::string_view key, const Alarm&) -> Decision {
+    if (key == "bad") {
+      return absl::NotFoundError("no bell");
+    }
+    return Changes{note(state), alarms.table.Append("a", "fired"),
+                   kLimits.Put("a", std::to_string(state.now().micros / 60'000'000 + 5))};
+  };
+  const auto rearm = [&](const Reader& state, std::string_view /*key*/, int /*minute*/) {
+    return Changes{note(state), kLimits.Remove("a"), alarms.Set("a", state.now() + minutes(10))};
+  };
+  const auto first = fixture.store().RunWhenDue("ring", alarms.by_time, ring).value();
+  const auto second = fixture.store().RunWhenDue("rearm", limits_by_time, rearm).value();
+  fixture.Given({alarms.Set("a", fixture.now()), alarms.Set("bad", fixture.now() + minutes(1))});
+  EXPECT_THAT(fixture.Advance(minutes(42)), StatusIs(StatusCode::kNotFound, HasSubstr("no bell")));
+  EXPECT_THAT(NumbersIn(fixture.store().Subscribe(kNotes).Next()),
+              ElementsAre(0, 5, 15, 20, 30, 35));
+  EXPECT_EQ(fixture.now(), Timestamp{0} + minutes(42));
+}
+
+TEST_F(DueRowsTest, AdvancePassesRowsThatNoJobFires) {
+  fixture.Given({alarms.Set("a", fixture.now() + std::chrono::hours(1))});
+  const Timestamp end = fixture.now() + std::chrono::hours(2);
+  ASSERT_OK(fixture.Advance(std::chrono::hours(2)));
+  EXPECT_EQ(fixture.now(), end);
+}
+
 TEST_F(DueRowsTest, ARowThatFailsOrStaysDueHoldsUpNoOtherAndHasNoEffect) {
   std::atomic<bool> is_broken = true;
   const auto decide = [&](const Reader& state, std::string_view key,

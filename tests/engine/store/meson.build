@@ -18,5 +18,5 @@ late_exit = executable('late_exit', files('late_exit.cc'),
   override_options: unoptimised, dependencies: store_dep)
 flat_test_events = custom_target('events_generated.h', input: 'events.fbs',
   output: 'events_generated.h',
-  command: [flatc, '--cpp', '--gen-object-api', '-o', '@OUTDIR@', '@INPUT@'])
+  command: [flatc, '--cpp', '--gen-object-api', '--reflect-names', '-o', '@OUTDIR@', '@INPUT@'])
 generated_headers += flat_test_events

@@ -24,6 +24,64 @@ TEST(FixtureTest, MatchersTellWhatAWriteHasDone) {
               IsRefused(StatusCode::kInternal));
 }
 
+TEST(FixtureTest, WhenTakesAnOutcomeAndOptions) {
+  test::Fixture fixture({kAccounts, Store::MetadataLog()});
+  const auto deposit = [](const Reader& state) {
+    return Outcome<int>{{kAccounts.Append("a", "5")}, state.Get(kAccounts, "a") + 5};
+  };
+  const WriteOptions once = {.retry_key = "k", .request = "r", .metadata = {{"actor", "ann"}}};
+  const auto first = fixture.When(deposit, once);
+  EXPECT_THAT(first, Commits({kAccounts.Append("a", "5")}));
+  EXPECT_THAT(first, Not(Commits({})));
+  EXPECT_EQ(testing::PrintToString(first), R"(commits { accounts["a"] gets "5" } and returns 5)");
+  const auto retry = fixture.When(deposit, once);
+  EXPECT_THAT(retry, Commits({}));
+  EXPECT_EQ(retry.value().result, 5);
+  EXPECT_EQ(fixture.When(deposit).value().result, 10);
+  EXPECT_EQ(fixture.store().History(kAccounts, "a").value().at(0).metadata.Get("actor"), "ann");
+  const auto refuse = [](const Reader&) -> absl::StatusOr<Outcome<std::unique_ptr<int>>> {
+    return absl::NotFoundError("gone");
+  };
+  EXPECT_THAT(fixture.When(refuse), IsRefused(StatusCode::kNotFound));
+  EXPECT_THAT(fixture.When(refuse), Not(Commits({})));
+
+  const WriteOptions other = {.retry_key = "other", .request = "r"};
+  EXPECT_THAT(fixture.When(Deposit, other), Commits({kAccounts.Append("a", "1")}));
+  EXPECT_THAT(fixture.When(Deposit, other), Commits({}));
+}
+
+TEST(FixtureTest, ACodecThatLosesAStateFailsTheWrite) {
+  const StateCodec<int> one_digit = {
+      .save = [](int sum) { return std::to_string(sum % 10); },
+      .load = [](std::string_view saved) { return std::stoi(std::string(saved)); }};
+  const EventTable<int> sums(1, "sums", AddNumber, one_digit);
+  const DerivedTable<int> total(
+      sums, "total", [](const Record&) { return "all"; }, AddNumber, one_digit);
+  test::Fixture fixture({sums, total});
+  fixture.Given({sums.Append("a", "6")});
+  EXPECT_THAT(Commit(fixture.store(), {sums.Append("a", "4"), sums.Append("b", "-4")}),
+              StatusIs(StatusCode::kInvalidArgument,
+                       "a new state of sums: it loads as another state; mend the StateCodec"));
+  EXPECT_THAT(Commit(fixture.store(), {sums.Append("b", "4")}),
+              StatusIs(StatusCode::kInvalidArgument, HasSubstr("a new state of total")));
+}
+
+TEST(FixtureTest, AStateThatCannotBeComparedMustStillLoad) {
+  struct Text {
+    std::string text;
+  };
+  const auto load = [](std::string_view saved) -> absl::StatusOr<Text> {
+    return saved == "good" ? absl::StatusOr<Text>(Text{"good"}) : absl::DataLossError("bad text");
+  };
+  const StateTable<Text> texts(
+      1, "texts", [](std::string_view payload) { return Text{std::string(payload)}; },
+      StateCodec<Text>{.save = [](const Text& state) { return state.text; }, .load = load});
+  test::Fixture fixture({texts});
+  EXPECT_OK(Commit(fixture.store(), {texts.Put("a", "good")}));
+  EXPECT_THAT(Commit(fixture.store(), {texts.Put("a", "bad")}),
+              StatusIs(StatusCode::kInvalidArgument, "a new state of texts: bad text"));
+}
+
 TEST(FixtureTest, AdvanceWaitsForAChainOfJobsAndEndsNoTerm) {
   test::Fixture fixture({kAccounts, kNotes});
   std::vector<int> mails;
