@@ -20,7 +20,7 @@ test('serial_order', serial_order_test, protocol: 'gtest', suite: ['e2e', 'libra
 # The example's own meson.build is a user's project, so its target in this tree is here.
 orders_records = custom_target('orders_generated.h', output: 'orders_generated.h',
   input: '../../engine/examples/orders/orders.fbs',
-  command: [flatc, '--cpp', '--gen-object-api', '-o', '@OUTDIR@', '@INPUT@'])
+  command: [flatc, '--cpp', '--gen-object-api', '--reflect-names', '-o', '@OUTDIR@', '@INPUT@'])
 generated_headers += orders_records
 orders_example = executable('orders', files('../../engine/examples/orders/main.cc'), orders_records,
   # Lint finds the example's headers by these flags.

@@ -155,8 +155,8 @@ TEST_F(OrdersTest, OneConnectionServesSeveralRequestsAndTextStaysText) {
 TEST_F(OrdersTest, PagesHaveEachOrderOfBothVersionsOnce) {
   const auto first_release = [](const engine::Reader&) {
     const fb::PlacedV1T placed = {{}, "ada", "jam", 2, 1000};
-    engine::Changes changes = Register("ada", {"Ada", "ada@example.com"}).changes;
-    changes.push_back(kOrders.Append("0", EventOf<fb::OrderEventT>(placed)));
+    engine::Changes changes = Register("ada", {{}, "Ada", "ada@example.com"}).changes;
+    changes.push_back(kOrders.Append("0", placed));
     return changes;
   };
   ASSERT_OK(engine::Store::Open(data, {kOrders, kCustomers}).value()->Write(first_release));
@@ -197,8 +197,7 @@ TEST_F(OrdersTest, SalesAddUpTheCustomersOfEachOfTheLast31Days) {
       placed.customer = customer;
       placed.cents = cents;
       placed.day = day;
-      changes.push_back(kOrders.Append(std::to_string(changes.size()),
-                                       EventOf<fb::OrderEventT>(std::move(placed))));
+      changes.push_back(kOrders.Append(std::to_string(changes.size()), std::move(placed)));
     };
     for (int day = 1; day <= 31; ++day) {
       for (const char* customer : {"ada", "ada", "bob"}) {
@@ -208,7 +207,7 @@ TEST_F(OrdersTest, SalesAddUpTheCustomersOfEachOfTheLast31Days) {
     // These two have no day, so they count under that of their record.
     add("ada", "", 100);
     const fb::PlacedV1T first_release = {{}, "bob", "jam", 2, 1000};
-    changes.push_back(kOrders.Append("first", EventOf<fb::OrderEventT>(first_release)));
+    changes.push_back(kOrders.Append("first", first_release));
     return changes;
   };
   const support::WallClock clock(engine::ParseTimestamp("2020-02-05T23:59:00Z").value());
@@ -225,7 +224,8 @@ TEST_F(OrdersTest, SalesAddUpTheCustomersOfEachOfTheLast31Days) {
 TEST_F(OrdersTest, RetryOnALaterDayGetsTheFirstOrder) {
   {
     const auto store = engine::Store::Open(data, kStreams).value();
-    ASSERT_OK(store->Execute([](auto&) { return Register("ada", {"Ada", "ada@example.com"}); }));
+    ASSERT_OK(
+        store->Execute([](auto&) { return Register("ada", {{}, "Ada", "ada@example.com"}); }));
     ASSERT_OK(store->Execute([](auto& state) { return Deliver(state, "tea", 5, 3); }));
     const auto place = [](const engine::Reader& state) {
       return Place(state, "first", "ada", {{"tea", 1}},

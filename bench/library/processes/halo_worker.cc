@@ -151,7 +151,7 @@ class HaloDatabase {
     const shop::Items items = ItemsOf(customer);
     OrDie(store_->Write([&](const engine::Reader& state) {
       engine::Changes changes =
-          shop::Register(customer, {"Ada", customer + "@example.com"}).changes;
+          shop::Register(customer, {{}, "Ada", customer + "@example.com"}).changes;
       for (const auto& [article, count] : items) {
         changes.push_back(shop::Deliver(state, article, kInitialStock, 300).changes.front());
       }

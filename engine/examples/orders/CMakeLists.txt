@@ -7,7 +7,8 @@ find_path(FLATBUFFERS_INCLUDE_DIR flatbuffers/flatbuffers.h REQUIRED)
 find_program(FLATC flatc REQUIRED)
 
 add_custom_command(OUTPUT orders_generated.h DEPENDS orders.fbs
-  COMMAND ${FLATC} --cpp --gen-object-api ${CMAKE_CURRENT_SOURCE_DIR}/orders.fbs VERBATIM)
+  COMMAND ${FLATC} --cpp --gen-object-api --reflect-names
+          ${CMAKE_CURRENT_SOURCE_DIR}/orders.fbs VERBATIM)
 
 add_executable(orders main.cc orders_generated.h)
 target_include_directories(orders PRIVATE ${CMAKE_CURRENT_BINARY_DIR} ${FLATBUFFERS_INCLUDE_DIR})

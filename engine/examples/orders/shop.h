@@ -21,14 +21,8 @@ struct Order {
   std::string day = {};  // It is empty if the event has none.
   bool is_shipped = false;
 };
-struct Stock {
-  std::int64_t count = 0;
-  std::int64_t cents = 0;  // The price of one.
-};
-struct Customer {
-  std::string name;
-  std::string email;
-};
+using Stock = fb::StockT;
+using Customer = fb::CustomerT;
 struct Sales {
   std::int64_t orders = 0;
   std::int64_t cents = 0;
@@ -63,17 +57,12 @@ inline absl::StatusOr<Order> EvolveOrder(Order order, const fb::OrderEvent& even
 
 inline absl::StatusOr<Stock> EvolveStock(Stock stock, const fb::StockEvent& event) {
   if (const auto* delivered = event.change_as_Delivered()) {
-    return Stock{stock.count + delivered->count(), delivered->cents()};
+    return Stock{{}, stock.count + delivered->count(), delivered->cents()};
   }
   if (const auto* sold = event.change_as_Sold()) {
-    return Stock{stock.count - sold->count(), stock.cents};
+    return Stock{{}, stock.count - sold->count(), stock.cents};
   }
   return absl::UnimplementedError("this release does not know the event");
-}
-
-inline absl::StatusOr<Customer> DecodeCustomer(std::string_view payload) {
-  HALO_ASSIGN_OR_RETURN(const auto* customer, engine::DecodeFlat<fb::Customer>(payload));
-  return Customer{customer->name()->str(), customer->email()->str()};
 }
 
 inline std::string DayOf(engine::Timestamp time) {
@@ -94,8 +83,9 @@ inline Sales AddSale(Sales sales, const fb::OrderEvent& event) {
 }
 
 inline const engine::FlatTable<Order, fb::OrderEvent> kOrders(1, "orders", EvolveOrder);
-inline const engine::FlatTable<Stock, fb::StockEvent> kStock(2, "stock", EvolveStock);
-inline const engine::StateTable<Customer> kCustomers(3, "customers", DecodeCustomer);
+inline const engine::FlatTable<Stock, fb::StockEvent> kStock(2, "stock", EvolveStock,
+                                                             engine::FlatCodec<Stock>());
+inline const engine::FlatStateTable<Customer> kCustomers(3, "customers");
 
 inline const engine::UniqueIndex<Customer> kByEmail(kCustomers, "by-email", &Customer::email);
 inline const engine::Index<Order> kByCustomer(kOrders, "by-customer", &Order::customer);
@@ -112,19 +102,10 @@ inline const std::vector<engine::Stream> kStreams = {
 
 inline constexpr std::size_t kMaxOpenOrders = 10;
 
-// Wraps a member of a union in its event.
-template <class Event, class Change>
-Event EventOf(Change change) {
-  Event event;
-  event.change.Set(std::move(change));
-  return event;
-}
-
 // It needs no check, because kByEmail refuses an address that another customer has.
 inline engine::Outcome<std::string> Register(const std::string& id, Customer customer) {
   boost::algorithm::to_lower(customer.email);
-  const fb::CustomerT record = {{}, customer.name, customer.email};
-  return {{kCustomers.Put(id, engine::EncodeFlat(record))}, id};
+  return {{kCustomers.Put(id, customer)}, id};
 }
 
 inline engine::Decision Forget(const engine::Reader& state, const std::string& customer) {
@@ -137,8 +118,8 @@ inline engine::Decision Forget(const engine::Reader& state, const std::string& c
 // Its result is the new count.
 inline engine::Outcome<std::int64_t> Deliver(const engine::Reader& state,
                                              const std::string& article, int count, int cents) {
-  const auto event = EventOf<fb::StockEventT>(fb::DeliveredT{{}, count, cents});
-  return {{kStock.Append(article, event)}, state.Get(kStock, article).count + count};
+  const fb::DeliveredT delivered = {{}, count, cents};
+  return {{kStock.Append(article, delivered)}, state.Get(kStock, article).count + count};
 }
 
 inline absl::StatusOr<engine::Outcome<std::string>> Place(const engine::Reader& state,
@@ -161,12 +142,11 @@ inline absl::StatusOr<engine::Outcome<std::string>> Place(const engine::Reader& 
     if (stock.count < count) {
       return absl::FailedPreconditionError("there is not enough " + article);
     }
-    const fb::SoldT sold = {{}, count, id};
-    changes.push_back(kStock.Append(article, EventOf<fb::StockEventT>(sold)));
+    changes.push_back(kStock.Append(article, fb::SoldT{{}, count, id}));
     placed.lines.emplace_back(new fb::LineT{{}, article, count});
     placed.cents += count * stock.cents;
   }
-  changes.push_back(kOrders.Append(id, EventOf<fb::OrderEventT>(std::move(placed))));
+  changes.push_back(kOrders.Append(id, std::move(placed)));
   return {{changes, id}};
 }
 
@@ -178,7 +158,7 @@ inline engine::Decision Ship(const engine::Reader& state, const std::string& id)
   if (order->is_shipped) {
     return absl::FailedPreconditionError("the order has been shipped");
   }
-  return engine::Changes{kOrders.Append(id, EventOf<fb::OrderEventT>(fb::ShippedT()))};
+  return engine::Changes{kOrders.Append(id, fb::ShippedT())};
 }
 
 }  // namespace shop

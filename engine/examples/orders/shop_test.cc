@@ -13,14 +13,13 @@ using engine::test::IsRefused;
 class ShopTest : public testing::Test {
  protected:
   ShopTest() {
-    shop.Given(Register("ada", {"Ada", "ada@example.com"}).changes);
-    shop.Given({kStock.Append("tea", EventOf<fb::StockEventT>(fb::DeliveredT{{}, 3, 250}))});
+    shop.Given(Register("ada", {{}, "Ada", "ada@example.com"}).changes);
+    shop.Given({kStock.Append("tea", fb::DeliveredT{{}, 3, 250})});
   }
 
-  absl::StatusOr<engine::Changes> OrderTea(const std::string& id, int count) {
-    return shop.When([&](const engine::Reader& state) -> engine::Decision {
-      HALO_ASSIGN_OR_RETURN(auto placed, Place(state, id, "ada", {{"tea", count}}, shop.now()));
-      return std::move(placed.changes);
+  absl::StatusOr<engine::Outcome<std::string>> OrderTea(const std::string& id, int count) {
+    return shop.When([&](const engine::Reader& state) {
+      return Place(state, id, "ada", {{"tea", count}}, shop.now());
     });
   }
 
@@ -28,7 +27,7 @@ class ShopTest : public testing::Test {
 };
 
 TEST_F(ShopTest, SellsNoMoreThanItHas) {
-  ASSERT_TRUE(OrderTea("first", 2).ok());
+  EXPECT_EQ(OrderTea("first", 2).value().result, "first");
   EXPECT_THAT(OrderTea("second", 2), IsRefused(absl::StatusCode::kFailedPrecondition));
   EXPECT_EQ(shop.store().Read(kStock, "tea")->count, 1);
 }
@@ -37,7 +36,8 @@ TEST_F(ShopTest, ForgetsACustomerOnlyAfterShipping) {
   ASSERT_TRUE(OrderTea("first", 1).ok());
   const auto forget = [](const engine::Reader& state) { return Forget(state, "ada"); };
   EXPECT_THAT(shop.When(forget), IsRefused(absl::StatusCode::kFailedPrecondition));
-  ASSERT_TRUE(shop.When([](const engine::Reader& state) { return Ship(state, "first"); }).ok());
+  const auto ship = [](const engine::Reader& state) { return Ship(state, "first"); };
+  EXPECT_THAT(shop.When(ship), Commits({kOrders.Append("first", fb::ShippedT())}));
   EXPECT_THAT(shop.When(forget), Commits({kCustomers.Remove("ada")}));
 }
 
