@@ -62,12 +62,7 @@ SqlKind KindOfSql(std::string_view sql) {
 }
 
 void QueryTimes::Observe(SqlKind kind, Duration time) {
-  Cell& cell = cells_[static_cast<std::size_t>(kind.operation)][kind.table];
-  const double seconds = std::chrono::duration<double>(time).count();
-  const auto bound = std::ranges::lower_bound(kBounds, seconds);
-  ++cell.counts[static_cast<std::size_t>(bound - std::begin(kBounds))];
-  cell.micros += static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::microseconds>(time).count());
+  cells_[static_cast<std::size_t>(kind.operation)][kind.table].Add(time);
 }
 
 void QueryTimes::CountFailure(SqlOperation operation, SqlFailure failure) {
@@ -78,16 +73,10 @@ std::vector<QueryTimes::Series> QueryTimes::Collect() const {
   std::vector<Series> all;
   for (std::size_t operation = 0; operation < cells_.size(); ++operation) {
     for (std::size_t table = 0; table < cells_[operation].size(); ++table) {
-      const Cell& cell = cells_[operation][table];
-      Series series{{static_cast<SqlOperation>(operation), table}, {}, 0};
-      std::uint64_t count = 0;
-      for (std::size_t i = 0; i < cell.counts.size(); ++i) {
-        count += cell.counts[i].load(std::memory_order_relaxed);
-        series.within[i] = count;
-      }
-      series.sum = static_cast<double>(cell.micros.load(std::memory_order_relaxed)) / 1e6;
-      if (count > 0) {
-        all.push_back(series);
+      const Cell::Totals totals = cells_[operation][table].Read();
+      if (totals.within.back() > 0) {
+        const SqlKind kind = {static_cast<SqlOperation>(operation), table};
+        all.push_back({kind, totals.within, totals.seconds});
       }
     }
   }

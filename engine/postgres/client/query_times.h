@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "engine/base/clock.h"
+#include "engine/base/time_histogram.h"
 
 namespace engine::postgres::inline libhalo {
 
@@ -70,10 +71,7 @@ class QueryTimes {
   bool MayTellOfSlow(Duration now);
 
  private:
-  struct Cell {
-    std::array<std::atomic<std::uint64_t>, std::size(kBounds) + 1> counts{};  // Each its own.
-    std::atomic<std::uint64_t> micros{0};
-  };
+  using Cell = TimeHistogram<kBounds>;
 
   std::array<std::array<Cell, std::size(kSqlTableNames)>, std::size(kSqlOperationNames)> cells_;
   std::array<std::array<std::atomic<std::uint64_t>, std::size(kSqlFailureNames)>,
