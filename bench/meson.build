@@ -126,6 +126,9 @@ benchmarks += [halo_worker, message_db_worker, library_bench]
 benchmarks += executable('read_models_bench', files('read_models.cc'), dependencies: [store_dep],
   override_options: quick_to_compile)
 
+benchmarks += executable('calls_bench', files('calls.cc'), dependencies: [store_dep],
+  override_options: quick_to_compile)
+
 benchmarks += executable('import_bench', files('import.cc', 'targets/table.cc'),
   dependencies: [postgres_support_dep, store_dep], override_options: quick_to_compile)
 

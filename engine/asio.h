@@ -99,7 +99,7 @@ auto Write(Store& store, Store::Decide decide, const WriteOptions& options = int
   return internal::Initiate<absl::StatusOr<WriteResult>>(std::move(start), token);
 }
 
-// Completes with an absl::StatusOr of the outcome's result.
+// Completes with what Store::Execute returns.
 template <class Function, class Token = internal::Awaitable>
 auto Execute(Store& store, Function decide, const WriteOptions& options = internal::kNoOptions,
              Token token = Token()) {
@@ -109,7 +109,7 @@ auto Execute(Store& store, Function decide, const WriteOptions& options = intern
   return internal::Initiate<absl::StatusOr<Store::ResultOf<Function>>>(std::move(start), token);
 }
 
-// `read(const Reader&)` runs on a thread of the store, and the operation completes with what
+// `read(const Reader&)` runs on a thread for reads, and the operation completes with what
 // Store::Query returns. A cancellation is too late once `read` has begun. It replaces
 // `options.stop`.
 template <class Function, class Token = internal::Awaitable>

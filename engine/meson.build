@@ -33,8 +33,9 @@ subdir('examples')
 
 # halo-engine is the library for other programs. docs/library/building.md lists the same headers.
 public_headers = [
-  'asio.h', 'audit.h', 'beast.h', 'checkpoint.h', 'flat.h', 'freshness.h', 'health.h',
-  'http_status.h', 'importer.h', 'job.h', 'matchers.h', 'metadata.h', 'on_disk.h', 'outcome.h',
+  'asio.h', 'audit.h', 'beast.h', 'call_hook.h', 'checkpoint.h', 'flat.h', 'freshness.h',
+  'health.h', 'http_status.h', 'importer.h', 'job.h', 'matchers.h', 'metadata.h',
+  'on_disk.h', 'outcome.h',
   'past.h', 'person_keys.h', 'read_models.h', 'read_options.h', 'reader.h', 'record.h', 'store.h',
   'subscription.h', 'table.h', 'term.h', 'testing.h',
   'base/clock.h', 'base/deadline.h', 'base/log_sink.h', 'base/mutex.h', 'base/payload.h',

@@ -4,6 +4,7 @@
 
 #include <charconv>
 #include <concepts>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -24,7 +25,7 @@ struct Outcome {
 template <class Returned>
 struct ResultOfOutcome {
   static_assert(sizeof(Returned) == 0,
-                "the function of Execute must return an Outcome; use Write if it has no result");
+                "the function of Execute must return an Outcome or a Decision");
 };
 template <class Result>
 struct ResultOfOutcome<Outcome<Result>> {
@@ -48,6 +49,9 @@ struct OrError<absl::Status> {
 // A result is stored with its retry key, so that a retry gets the same one. Integers and
 // std::string have a codec. For a type of your own, specialize this with the same two functions.
 // Load must read what any release of your program has saved within the last day.
+//
+// A std::optional of such a type needs no codec. It is stored as its value, or as no result. So a
+// retry gets an empty one if the call that committed had no result, as a Write has none.
 template <class Result>
 struct ResultCodec {};
 
@@ -70,5 +74,13 @@ struct ResultCodec<Result> {
     return result;
   }
 };
+
+// These two are private to Halo.
+template <class Result>
+concept HasResultCodec = requires(Result& result) { ResultCodec<Result>::Save(result); };
+template <class Result>
+concept IsOptionalResult =
+    !HasResultCodec<Result> && std::same_as<Result, std::optional<typename Result::value_type>> &&
+    HasResultCodec<typename Result::value_type>;
 
 }  // namespace engine::inline libhalo

@@ -30,6 +30,7 @@
 #include "engine/base/log_sink.h"
 #include "engine/base/random.h"
 #include "engine/base/status_macros.h"
+#include "engine/call_hook.h"
 #include "engine/health.h"
 #include "engine/job.h"
 #include "engine/outcome.h"
@@ -84,6 +85,7 @@ struct StoreOptions {
   // A release is retired once only newer ones have run for so long. It cannot open the store then,
   // and a process of it that still runs fails all calls with kUnavailable.
   Duration rollback_time = std::chrono::hours(24);
+  CallHook on_call = {};  // It learns of the start and the end of each call.
 };
 
 // A point of the past. It includes the writes that were made up to a time, by the store's clock, or
@@ -145,13 +147,20 @@ struct WriteResult {
   bool has_changes = true;
 };
 
+// A function of Execute that has no result gives its caller what Write does.
+template <std::convertible_to<Decision> Returned>
+struct ResultOfOutcome<Returned> {
+  using Type = WriteResult;
+};
+
 // Private to Halo: a write without the type of its result.
 struct TypelessWrite {
   std::function<Decision(const Reader&)> decide;
   bool has_result = false;
-  // These two are empty if the result has no codec.
-  std::function<std::string()> save_result = {};
-  std::function<absl::Status(std::string_view)> load_result = {};
+  // These two are empty if the result has no codec. Only an optional result can be missing.
+  std::function<std::optional<std::string>()> save_result = {};
+  std::function<absl::Status(std::optional<std::string_view>)> load_result = {};
+  bool is_result_optional = false;
 };
 
 // Thread-safe. Destruction closes the store, unless a subscription or a job keeps it open. Closing
@@ -163,7 +172,7 @@ class Store {
   // flight together can commit and end in any order.
   template <class Result>
   using Callback = absl::AnyInvocable<void(Result)>;
-  // The type of the result in the Outcome that a function returns.
+  // The type of the result in the Outcome that a function returns, or WriteResult for a Decision.
   template <class Function>
   using ResultOf = typename ResultOfOutcome<std::invoke_result_t<Function&, const Reader&>>::Type;
 
@@ -191,48 +200,61 @@ class Store {
 
   // Works as Write, but `decide` returns an Outcome, or a StatusOr of one, and the caller gets its
   // result. A retry gets the result of the call that committed, which needs a ResultCodec. An
-  // outcome without changes stores nothing. Fails with kAlreadyExists if Write has used the key.
+  // outcome without changes stores nothing. If that call had no result, the retry fails with
+  // kAlreadyExists, unless its result is a std::optional. With a Decision, this is Write.
   template <class Function>
   [[nodiscard]] absl::StatusOr<ResultOf<Function>> Execute(Function decide,
                                                            const WriteOptions& options = {}) {
-    absl::StatusOr<ResultOf<Function>> result;
-    HALO_RETURN_IF_ERROR(Commit(WithoutType(std::move(decide), result), options).status());
-    return result;
+    if constexpr (std::is_invocable_r_v<Decision, Function&, const Reader&>) {
+      return Write(std::move(decide), options);
+    } else {
+      absl::StatusOr<ResultOf<Function>> result;
+      HALO_RETURN_IF_ERROR(Commit(WithoutType(std::move(decide), result), options).status());
+      return result;
+    }
   }
   template <class Function>
   void ExecuteAsync(Function decide, const WriteOptions& options,
                     Callback<absl::StatusOr<ResultOf<Function>>> done) {
-    auto result = std::make_unique<absl::StatusOr<ResultOf<Function>>>();
-    TypelessWrite write = WithoutType(std::move(decide), *result);
-    CommitAsync(std::move(write), options,
-                [result = std::move(result),
-                 done = std::move(done)](const absl::StatusOr<WriteResult>& written) mutable {
-                  written.ok() ? done(std::move(*result)) : done(written.status());
-                });
+    if constexpr (std::is_invocable_r_v<Decision, Function&, const Reader&>) {
+      WriteAsync(std::move(decide), options, std::move(done));
+    } else {
+      auto result = std::make_unique<absl::StatusOr<ResultOf<Function>>>();
+      TypelessWrite write = WithoutType(std::move(decide), *result);
+      CommitAsync(std::move(write), options,
+                  [result = std::move(result),
+                   done = std::move(done)](const absl::StatusOr<WriteResult>& written) mutable {
+                    written.ok() ? done(std::move(*result)) : done(written.status());
+                  });
+    }
   }
 
   // Runs `read` once, on this thread. By default it sees every write that any process has
   // acknowledged before the call. If the call fails, `read` may have run and seen missing keys, so
   // discard what it has found. If `read` returns an error, so does the call.
   [[nodiscard]] absl::Status Read(const ReadFunction& read, const ReadOptions& options = {});
-  // Runs `read` on the thread of the callbacks, just before `done`.
+  // Runs `read` on a thread for reads, where others may run at the same time. So it delays no other
+  // call. Once it has begun, `done` waits for its end, also beyond the timeout and after Stop.
   void ReadAsync(ReadFunction read, const ReadOptions& options, Callback<absl::Status> done);
 
   // Works as Read, but returns what `read` returns, unless the read fails. That is a value that
   // does not point into the state, a StatusOr of one, or a Status.
   template <class Function>
   [[nodiscard]] QueryResult<Function> Query(Function read, const ReadOptions& options = {}) {
-    return QueryBy(read, [&](const ReadFunction& keep) { return Read(keep, options); });
+    QueryResult<Function> result;
+    const auto keep = [&](const Reader& state) -> const auto& { return result = read(state); };
+    HALO_RETURN_IF_ERROR(Read(keep, options));
+    return result;
   }
   template <class Function>
   void QueryAsync(Function read, const ReadOptions& options, Callback<QueryResult<Function>> done) {
     const auto result = std::make_shared<QueryResult<Function>>();
-    ReadAsync(
-        [read = std::move(read), result](const Reader& state) mutable { *result = read(state); },
-        options,
-        [result, done = std::move(done)](const absl::Status& status) mutable {
-          done(status.ok() ? std::move(*result) : QueryResult<Function>(status));
-        });
+    ReadAsync([read = std::move(read), result](
+                  const Reader& state) mutable -> const auto& { return *result = read(state); },
+              options,
+              [result, done = std::move(done)](const absl::Status& status) mutable {
+                done(status.ok() ? std::move(*result) : QueryResult<Function>(status));
+              });
   }
 
   // Returns one key's state, or State() for a missing key.
@@ -275,17 +297,16 @@ class Store {
   absl::StatusOr<State> ReadAsOf(const Table<State>& table, std::string_view key, const AsOf& point,
                                  std::optional<Duration> timeout = {}) {
     HALO_ASSIGN_OR_RETURN(const auto state, FoldAsOf(table, key, point, timeout));
-    return state == nullptr ? State() : *static_cast<const State*>(state.get());
+    return CopyOf<State>(state);
   }
   template <class State>
   void ReadAsOfAsync(const Table<State>& table, std::string key, const AsOf& point,
                      std::optional<Duration> timeout,
                      std::type_identity_t<Callback<absl::StatusOr<State>>> done) {
-    InBackground<absl::StatusOr<State>>(
-        [table, key = std::move(key), point](Store& store, Duration left) {
-          return store.ReadAsOf(table, key, point, left);
-        },
-        timeout, std::move(done));
+    FoldAsOfAsync(table, std::move(key), point, timeout,
+                  [done = std::move(done)](const auto& state) mutable {
+                    state.ok() ? done(CopyOf<State>(*state)) : done(state.status());
+                  });
   }
 
   // Returns the key's newest `limit` records, oldest first, and reads no others. For a StateTable
@@ -454,9 +475,10 @@ class Store {
 
   // Refuses all further calls, and ends the terms of all jobs. Calls under way get a quarter of a
   // second, and then fail with kCancelled, or with kUnknown if they may be committing. It returns
-  // when their callbacks have run, unless a callback has called it. From then on the store gives up
-  // on a database that is silent for half a second, so destroying it and its jobs is quick.
-  // An outbox still commits what its function has sent, and destroying the job waits for that.
+  // when their callbacks have run, unless a callback or a read's function has called it. From then
+  // on the store gives up on a database that is silent for half a second, so destroying it and its
+  // jobs is quick. An outbox still commits what its function has sent, and destroying the job waits
+  // for that.
   void Stop();
 
   // Returns the id that the store got with its first write, or an empty text before that. Backups
@@ -487,30 +509,37 @@ class Store {
           return std::move(outcome->changes);
         },
         true};
-    if constexpr (requires { ResultCodec<Result>::Save(*result); }) {
-      write.save_result = [&result] { return ResultCodec<Result>::Save(*result); };
-      write.load_result = [&result](std::string_view bytes) {
-        result = ResultCodec<Result>::Load(bytes);
+    if constexpr (HasResultCodec<Result>) {
+      write.save_result = [&result] { return std::string(ResultCodec<Result>::Save(*result)); };
+      write.load_result = [&result](std::optional<std::string_view> bytes) {
+        result = ResultCodec<Result>::Load(*bytes);
         return result.status();
       };
+    } else if constexpr (IsOptionalResult<Result>) {
+      using Codec = ResultCodec<typename Result::value_type>;
+      write.save_result = [&result] {
+        return *result ? std::optional<std::string>(Codec::Save(**result)) : std::nullopt;
+      };
+      write.load_result = [&result](std::optional<std::string_view> bytes) {
+        result.emplace();
+        if (bytes) {
+          absl::StatusOr<typename Result::value_type> value = Codec::Load(*bytes);
+          HALO_ASSIGN_OR_RETURN(*result, std::move(value));
+        }
+        return absl::OkStatus();
+      };
+      write.is_result_optional = true;
     }
     return write;
   }
 
-  // Makes a call that blocks on a thread of the store. It gets what is left of the timeout.
-  template <class Result, class Call>
-  void InBackground(Call call, std::optional<Duration> timeout, Callback<Result> done) {
-    const auto result = std::make_shared<Result>();
-    RunInBackground([call = std::move(call), result](
-                        Store& store, Duration left) { *result = call(store, left); },
-                    timeout,
-                    [result, done = std::move(done)](const absl::Status& status) mutable {
-                      done(status.ok() ? std::move(*result) : Result(status));
-                    });
+  template <class State>
+  static State CopyOf(const Stream::Definition::State& state) {
+    return state == nullptr ? State() : *static_cast<const State*>(state.get());
   }
-  void RunInBackground(std::function<void(Store& store, Duration left)> call,
-                       std::optional<Duration> timeout, Callback<absl::Status> done);
-
+  void FoldAsOfAsync(const Stream& table, std::string key, const AsOf& point,
+                     std::optional<Duration> timeout,
+                     Callback<absl::StatusOr<Stream::Definition::State>> done);
   absl::StatusOr<Stream::Definition::State> FoldAsOf(const Stream& table, std::string_view key,
                                                      const AsOf& point,
                                                      std::optional<Duration> timeout);

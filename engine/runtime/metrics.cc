@@ -1,6 +1,8 @@
 #include "engine/runtime/metrics.h"
 
 #include <algorithm>
+#include <cmath>
+#include <limits>
 #include <map>
 
 #include <absl/strings/str_format.h>
@@ -88,19 +90,51 @@ std::string LabelsText(const MetricLabels& labels) {
   return text.empty() ? text : text + "}";
 }
 
+const char* NameOfType(MetricType type) {
+  if (type == MetricType::kHistogram) {
+    return "histogram";
+  }
+  return type == MetricType::kGauge ? "gauge" : "counter";
+}
+
+void AppendLines(const Sample& metric, std::string& text) {
+  const auto append = [&](const char* suffix, const MetricLabels& labels, double value) {
+    absl::StrAppendFormat(&text, "%s%s%s %.16g\n", metric.name, suffix, LabelsText(labels), value);
+  };
+  if (metric.type != MetricType::kHistogram) {
+    return append("", metric.labels, metric.value);
+  }
+  MetricLabels labels = metric.labels;
+  std::string& le = labels.emplace_back("le", "").second;
+  for (const auto& [bound, count] : metric.buckets) {
+    le = std::isinf(bound) ? "+Inf" : absl::StrFormat("%g", bound);
+    append("_bucket", labels, static_cast<double>(count));
+  }
+  append("_sum", metric.labels, metric.value);
+  append("_count", metric.labels, static_cast<double>(metric.buckets.back().second));
+}
+
 }  // namespace
+
+void Samples::Histogram(const char* name, const char* help, const LatencyHistogram::Totals& totals,
+                        MetricLabels labels) {
+  Sample sample{name, help, MetricType::kHistogram, totals.seconds, std::move(labels)};
+  for (std::size_t i = 0; i < std::size(kLatencyBounds); ++i) {
+    sample.buckets.emplace_back(kLatencyBounds[i], totals.within[i]);
+  }
+  sample.buckets.emplace_back(std::numeric_limits<double>::infinity(), totals.within.back());
+  push_back(std::move(sample));
+}
 
 std::string MetricsText(const Samples& samples) {
   std::map<std::string, std::string> families;
   for (const Sample& metric : samples) {
     std::string& family = families[metric.name];
     if (family.empty()) {
-      family =
-          absl::StrFormat("# HELP %s %s\n# TYPE %s %s\n", metric.name, metric.help, metric.name,
-                          metric.type == MetricType::kGauge ? "gauge" : "counter");
+      family = absl::StrFormat("# HELP %s %s\n# TYPE %s %s\n", metric.name, metric.help,
+                               metric.name, NameOfType(metric.type));
     }
-    absl::StrAppendFormat(&family, "%s%s %.16g\n", metric.name, LabelsText(metric.labels),
-                          metric.value);
+    AppendLines(metric, family);
   }
   std::string text;
   for (const auto& [name, family] : families) {

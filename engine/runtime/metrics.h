@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "engine/base/time_histogram.h"
+
 namespace engine::inline libhalo {
 
 class Runtime;
@@ -33,10 +35,11 @@ struct Samples : std::vector<Sample> {
   void Gauge(const char* name, const char* help, const auto& value, MetricLabels labels = {}) {
     push_back({name, help, MetricType::kGauge, static_cast<double>(value), std::move(labels)});
   }
+  void Histogram(const char* name, const char* help, const LatencyHistogram::Totals& totals,
+                 MetricLabels labels = {});
 };
 
 // Returns Prometheus' text format, so that the library needs no client of Prometheus.
-// REQUIRES: no sample is a histogram.
 std::string MetricsText(const Samples& samples);
 
 // Never blocks.

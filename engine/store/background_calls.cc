@@ -1,62 +1,53 @@
 // The Async forms of the calls that need a thread while they run.
 
 #include "engine/past.h"
-#include "engine/store/call.h"
-#include "engine/store/core.h"
+#include "engine/store/internals.h"
+#include "engine/store/queued_call.h"
 #include "engine/store/subscription.h"
 
 namespace engine::inline libhalo {
 namespace {
 
-// A call that waits for a thread. That thread or the call's timer ends it, whichever comes first.
-struct QueuedCall {
-  explicit QueuedCall(Store::Callback<absl::StatusOr<bool>> its_end) : end(std::move(its_end)) {}
-  bool Take() { return !is_taken.exchange(true); }
-
-  Store::Callback<absl::StatusOr<bool>> end;
-  std::atomic<bool> is_taken = false;
-};
-
-absl::Status NoThreadError() {
-  return absl::DeadlineExceededError("other calls have had all threads until the timeout");
+// Makes `call(store, left)` on a thread of the store. It gets what is left of the timeout, and so
+// do its calls that take none.
+template <class Result, class Function>
+void InBackground(StoreCore& core, CallName name, Function call, std::optional<Duration> timeout,
+                  Store::Callback<Result> done) {
+  absl::Status refusal = CheckCallAllowed(AllowedCalls::kReads);
+  refusal.Update(CheckTimeout(timeout));
+  const auto start = [&](Store::Callback<Result> its_end) {
+    const auto end = std::make_shared<Store::Callback<Result>>(std::move(its_end));
+    const Deadline deadline = core.NewDeadline(timeout);
+    const auto queued =
+        QueuedCall::Start(core.timers(), deadline, [end](const absl::Status& why) { (*end)(why); });
+    core.background().Post([&core, call = std::move(call), deadline, queued, end,
+                            fence = core.callbacks().default_fence()]() mutable {
+      if (!queued->Take()) {
+        return;
+      }
+      const Duration left = deadline.Remaining();
+      if (!CheckTimeout(left).ok()) {
+        return (*end)(NoThreadError());
+      }
+      // The core waits for its calls when it is destroyed, so this need not keep it alive.
+      Store store = StoreInternals::Borrow(core);
+      const Callbacks::FenceScope fenced(&core.callbacks(), std::move(fence));
+      const InnerCalls inner(deadline);
+      (*end)(call(store, left));
+    });
+  };
+  core.callbacks().Run(core.watch().Begin(name), refusal, std::move(done), start);
 }
 
 }  // namespace
 
-void Store::RunInBackground(std::function<void(Store& store, Duration left)> call,
-                            std::optional<Duration> timeout, Callback<absl::Status> done) {
-  absl::Status refusal = CheckCallAllowed(AllowedCalls::kReads);
-  refusal.Update(CheckTimeout(timeout));
-  const auto start = [&, core = core_.get()](Callback<absl::StatusOr<bool>> end) {
-    const auto queued = std::make_shared<QueuedCall>(std::move(end));
-    const Deadline deadline = core->NewDeadline(timeout);
-    const Timers::Key expiry = core->timers().NewKey(deadline);
-    core->timers().Add(expiry, [core, queued] {
-      if (queued->Take()) {
-        queued->end(core->timers().is_stopped() ? StoppedError() : NoThreadError());
-      }
-    });
-    core->background().Post([core, call = std::move(call), deadline, expiry, queued,
-                             fence = core->callbacks().default_fence()]() mutable {
-      if (!queued->Take()) {
-        return;
-      }
-      core->timers().Cancel(expiry);
-      const Duration left = deadline.Remaining();
-      if (!CheckTimeout(left).ok()) {
-        return queued->end(NoThreadError());
-      }
-      // The core waits for its calls when it is destroyed, so this need not keep it alive.
-      Store store(std::shared_ptr<StoreCore>(std::shared_ptr<StoreCore>(), core));
-      const Callbacks::FenceScope fenced(&core->callbacks(), std::move(fence));
-      call(store, left);
-      queued->end(true);
-    });
+void Store::FoldAsOfAsync(const Stream& table, std::string key, const AsOf& point,
+                          std::optional<Duration> timeout,
+                          Callback<absl::StatusOr<Stream::Definition::State>> done) {
+  const auto fold = [table, key = std::move(key), point](Store& store, Duration left) {
+    return store.FoldAsOf(table, key, point, left);
   };
-  core_->callbacks().Run<bool>(
-      refusal,
-      [done = std::move(done)](const absl::StatusOr<bool>& ran) mutable { done(ran.status()); },
-      start);
+  InBackground(*core_, "ReadAsOf", fold, timeout, std::move(done));
 }
 
 void Store::HistoryAsync(const Stream& table, std::string key, const HistoryOptions& options,
@@ -66,23 +57,24 @@ void Store::HistoryAsync(const Stream& table, std::string key, const HistoryOpti
     rest.timeout = left;
     return store.History(table, key, rest);
   };
-  InBackground(read, options.timeout, std::move(done));
+  InBackground(*core_, "History", read, options.timeout, std::move(done));
 }
 
 void Store::PurgeAsync(const Stream& table, std::optional<Duration> timeout,
                        Callback<absl::Status> done) {
-  InBackground([table](Store& store, Duration left) { return store.Purge(table, left); }, timeout,
-               std::move(done));
+  const auto purge = [table](Store& store, Duration left) { return store.Purge(table, left); };
+  InBackground(*core_, "Purge", purge, timeout, std::move(done));
 }
 
 void PastStore::OpenAsync(Store& store, const AsOf& point, std::optional<Duration> timeout,
                           Store::Callback<absl::StatusOr<PastStore>> done) {
-  store.InBackground([point](Store& same, Duration left) { return Open(same, point, left); },
-                     timeout, std::move(done));
+  const auto open = [point](Store& same, Duration left) { return Open(same, point, left); };
+  InBackground(*store.core_, "OpenPast", open, timeout, std::move(done));
 }
 
 void Store::IdAsync(Callback<absl::StatusOr<std::string>> done) {
-  InBackground([](Store& store, Duration /*left*/) { return store.Id(); }, {}, std::move(done));
+  const auto read = [](Store& store, Duration /*left*/) { return store.Id(); };
+  InBackground(*core_, "Id", read, {}, std::move(done));
 }
 
 void Store::JobCheckpointAsync(std::string name, const Stream& events,
@@ -90,7 +82,7 @@ void Store::JobCheckpointAsync(std::string name, const Stream& events,
   const auto read = [name = std::move(name), events](Store& store, Duration /*left*/) {
     return store.JobCheckpoint(name, events);
   };
-  InBackground(read, {}, std::move(done));
+  InBackground(*core_, "JobCheckpoint", read, {}, std::move(done));
 }
 
 void Store::SkipEventAsync(std::string name, const Stream& events, Position event,
@@ -98,7 +90,7 @@ void Store::SkipEventAsync(std::string name, const Stream& events, Position even
   const auto skip = [name = std::move(name), events, event](Store& store, Duration /*left*/) {
     return store.SkipEvent(name, events, event);
   };
-  InBackground(skip, {}, std::move(done));
+  InBackground(*core_, "SkipEvent", skip, {}, std::move(done));
 }
 
 void Store::ResetJobAsync(std::string name, const Stream& events, Checkpoint after,
@@ -113,7 +105,7 @@ void Store::ResetJobAsync(std::string name, std::vector<Stream> events, MergedCh
                          Store& store, Duration /*left*/) {
     return store.ResetJob(name, events, after);
   };
-  InBackground(reset, {}, std::move(done));
+  InBackground(*core_, "ResetJob", reset, {}, std::move(done));
 }
 
 void Store::RemoveJobAsync(std::string name, std::vector<Stream> events,
@@ -122,7 +114,7 @@ void Store::RemoveJobAsync(std::string name, std::vector<Stream> events,
                                                                            Duration /*left*/) {
     return store.RemoveJob(name, events);
   };
-  InBackground(remove, {}, std::move(done));
+  InBackground(*core_, "RemoveJob", remove, {}, std::move(done));
 }
 
 }  // namespace engine::inline libhalo

@@ -44,6 +44,10 @@ absl::Status CancelledByCallerError() {
   return absl::CancelledError("the caller has cancelled the call");
 }
 
+absl::Status NoThreadError() {
+  return absl::DeadlineExceededError("other calls have had all threads until the timeout");
+}
+
 absl::Status CatchOutOfMemory(absl::FunctionRef<absl::Status()> read) {
   try {
     const absl::Status status = read();

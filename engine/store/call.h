@@ -56,6 +56,7 @@ class Call : public std::enable_shared_from_this<Call> {
 
 absl::Status StoppedError();
 absl::Status CancelledByCallerError();
+absl::Status NoThreadError();
 
 // Returns the status of `read`, or kResourceExhausted if it throws std::bad_alloc or returns an
 // error that IsOutOfMemory.

@@ -6,6 +6,7 @@
 
 #include "engine/base/workers.h"
 #include "engine/store.h"
+#include "engine/store/call_watch.h"
 #include "engine/tables/user_code.h"
 
 namespace engine::inline libhalo {
@@ -35,11 +36,12 @@ class Callbacks {
 
   // Calls `start` with a callback that any thread may run, and that hands its result to `done`.
   // If `refusal` is an error or too many calls are in flight, `done` gets an error instead.
-  template <class T, class Start>
-  void Run(absl::Status refusal, Store::Callback<absl::StatusOr<T>> done, Start start) {
+  // The result is a Status or a StatusOr.
+  template <class Result, class Start>
+  void Run(CallWatch::Begun watched, absl::Status refusal, Store::Callback<Result> done,
+           Start start) {
     if (std::optional<Fence> fence = default_fence()) {
-      done = [this, fence = std::move(fence),
-              done = std::move(done)](absl::StatusOr<T> result) mutable {
+      done = [this, fence = std::move(fence), done = std::move(done)](Result result) mutable {
         const FenceScope fenced(this, std::move(fence));
         done(std::move(result));
       };
@@ -47,14 +49,15 @@ class Callbacks {
     if (refusal.ok()) {
       refusal = Admit();
     }
-    if (!refusal.ok()) {
-      return Post(false, [done = std::move(done), refusal]() mutable { done(refusal); });
-    }
-    start([this, done = std::move(done)](absl::StatusOr<T> result) mutable {
-      Post(true, [done = std::move(done), result = std::move(result)]() mutable {
+    auto end = [this, is_admitted = refusal.ok(), watched = std::move(watched),
+                done = std::move(done)](Result result) mutable {
+      Post(is_admitted, [watched = std::move(watched), done = std::move(done),
+                         result = std::move(result)]() mutable {
+        watched.End(result);
         done(std::move(result));
       });
-    });
+    };
+    refusal.ok() ? start(std::move(end)) : end(refusal);
   }
 
   std::size_t in_flight() const;

@@ -45,6 +45,7 @@ StoreCore::~StoreCore() {
   callbacks_.Stop();
   timers_.Stop(kCallsGrace);
   timers_.Join();
+  read_threads_.Finish();
   background_.Finish();
   if (repairer_ != nullptr) {
     repairer_.reset();
@@ -72,7 +73,10 @@ void StoreCore::Stop() {
   jobs_.Stop();
   runtime_->StopMaintenance();
   timers_.Stop(kCallsGrace);
-  callbacks_.WaitForAdmitted();
+  // The function of a read would wait for its own callback.
+  if (!read_threads_.IsOwnThread()) {
+    callbacks_.WaitForAdmitted();
+  }
 }
 
 void Store::Stop() {

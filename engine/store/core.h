@@ -14,6 +14,7 @@
 #include "engine/store/erasures.h"
 #include "engine/store/jobs/job_list.h"
 #include "engine/store/lost_writes.h"
+#include "engine/store/read_threads.h"
 #include "engine/store/releases.h"
 #include "engine/store/repairer.h"
 #include "engine/store/restore_watch.h"
@@ -45,7 +46,9 @@ class StoreCore {
   const StoreOptions& options() const { return options_; }
   const BuildFiles& build_files() const { return build_files_; }
   Timers& timers() { return timers_; }
+  CallWatch& watch() { return watch_; }
   Callbacks& callbacks() { return callbacks_; }
+  ReadThreads& read_threads() { return read_threads_; }
   // These threads read pages from the database for the subscribers.
   Workers& readers() { return readers_; }
   // It acquires, renews and releases the leases of the jobs.
@@ -65,7 +68,16 @@ class StoreCore {
   Repairer& repairer() { return *repairer_; }
   JobList& jobs() { return jobs_; }
   Deadline NewDeadline(std::optional<Duration> timeout = {}) const {
-    return Deadline::After(timeout.value_or(options_.timeout));
+    const std::optional<Deadline> of_outer = timeout ? std::nullopt : InnerCalls::CurrentDeadline();
+    return of_outer ? *of_outer : Deadline::After(timeout.value_or(options_.timeout));
+  }
+  // Watches a blocking call that is built on other calls, and gives them one timeout together.
+  template <class Function>
+  auto RunAsOneCall(CallName name, Function call) {
+    return watch_.Run(name, [&] {
+      const InnerCalls inner(NewDeadline());
+      return call();
+    });
   }
 
   Tx tx_at_start() const { return tx_at_start_; }
@@ -88,8 +100,10 @@ class StoreCore {
   const Declarations declared_;
   const StoreOptions options_;
   const BuildFiles build_files_{options_.snapshot_dir, declared_};
+  CallWatch watch_{options_.on_call};
   Callbacks callbacks_;
   Timers timers_;
+  ReadThreads read_threads_;
   JobList jobs_;
   Workers readers_;
   LeaseCalls lease_calls_;

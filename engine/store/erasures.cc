@@ -76,7 +76,7 @@ void Erasures::Erase(const PersonKeys& keys, std::vector<std::string> persons, D
 // One write at a time lets the other writes of the store go in between.
 void Erasures::RemoveSome(const std::shared_ptr<Request>& request) {
   if (request->removed == request->persons.size()) {
-    return AwaitPurge(request->keys, {*request->options.timeout, std::move(request->done)});
+    return AwaitPurge(request);
   }
   Changes removals;
   while (removals.size() < kErasuresOfWrite && request->removed < request->persons.size()) {
@@ -95,28 +95,40 @@ void Erasures::RemoveSome(const std::shared_ptr<Request>& request) {
   StartCommitWrite(core_, remove, request->options, go_on);
 }
 
-void Erasures::AwaitPurge(const Stream& table, Waiter waiter) {
+// Waiting for an earlier purge is a step too, and so has the timeout.
+void Erasures::AwaitPurge(const std::shared_ptr<Request>& request) {
+  const Duration timeout = *request->options.timeout;
+  auto queued =
+      QueuedCall::Start(core_.timers(), Deadline::After(timeout),
+                        [request](const absl::Status& why) { request->done(Unfinished(why)); });
   {
     const MutexLock lock(mutex_);
-    waiters_[table.id()].push_back(std::move(waiter));
+    waiters_[request->keys.id()].push_back({timeout, request, std::move(queued)});
   }
-  purger_.Post([this, table] { PurgeForWaiters(table); });
+  purger_.Post([this, table = request->keys] { PurgeForWaiters(table); });
 }
 
+// The purge has the shortest of the timeouts. If it fails, the others try for the rest of theirs.
 void Erasures::PurgeForWaiters(const Stream& table) {
   std::vector<Waiter> waiters;
   {
     const MutexLock lock(mutex_);
     waiters.swap(waiters_[table.id()]);
   }
+  std::erase_if(waiters, [](const Waiter& waiter) { return !waiter.queued->Take(); });
   if (waiters.empty()) {
     return;
   }
   SaveIfRemoved();
-  const Duration timeout = std::ranges::max_element(waiters, {}, &Waiter::timeout)->timeout;
-  const absl::Status purged = Unfinished(Purge(core_, table, timeout));
-  for (Waiter& waiter : waiters) {
-    waiter.done(purged);
+  std::ranges::stable_sort(waiters, {}, &Waiter::timeout);
+  Duration tried = {};
+  absl::Status purged = absl::UnknownError("no purge has run");
+  for (const Waiter& waiter : waiters) {
+    if (!purged.ok() && CheckTimeout(waiter.timeout - tried).ok()) {
+      purged = Purge(core_, table, waiter.timeout - tried);
+      tried = waiter.timeout;
+    }
+    waiter.request->done(Unfinished(purged));
   }
 }
 
@@ -259,14 +271,16 @@ absl::Status Store::Erase(const PersonKeys& keys, const std::string& person,
 
 absl::Status Store::Erase(const PersonKeys& keys, std::vector<std::string> persons,
                           std::optional<Duration> timeout) {
-  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
-  RETURN_IF_ERROR(CheckErasure(*core_, keys, timeout));
-  const auto erased = std::make_shared<Awaited<bool>>();
-  core_->erasures().Erase(keys, std::move(persons), timeout.value_or(core_->options().timeout),
-                          [erased](const absl::Status& status) {
-                            erased->Set(status.ok() ? absl::StatusOr<bool>(true) : status);
-                          });
-  return erased->Take().status();
+  return core_->watch().Run("Erase", [&]() -> absl::Status {
+    RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
+    RETURN_IF_ERROR(CheckErasure(*core_, keys, timeout));
+    const auto erased = std::make_shared<Awaited<bool>>();
+    core_->erasures().Erase(keys, std::move(persons), timeout.value_or(core_->options().timeout),
+                            [erased](const absl::Status& status) {
+                              erased->Set(status.ok() ? absl::StatusOr<bool>(true) : status);
+                            });
+    return erased->Take().status();
+  });
 }
 
 void Store::EraseAsync(const PersonKeys& keys, std::string person, std::optional<Duration> timeout,
@@ -278,16 +292,11 @@ void Store::EraseAsync(const PersonKeys& keys, std::vector<std::string> persons,
                        std::optional<Duration> timeout, Callback<absl::Status> done) {
   absl::Status refusal = CheckCallAllowed(AllowedCalls::kReads);
   refusal.Update(CheckErasure(*core_, keys, timeout));
-  const auto start = [&](Callback<absl::StatusOr<bool>> end) {
+  const auto start = [&](Callback<absl::Status> end) {
     core_->erasures().Erase(keys, std::move(persons), timeout.value_or(core_->options().timeout),
-                            [end = std::move(end)](const absl::Status& status) mutable {
-                              end(status.ok() ? absl::StatusOr<bool>(true) : status);
-                            });
+                            std::move(end));
   };
-  core_->callbacks().Run<bool>(
-      refusal,
-      [done = std::move(done)](const absl::StatusOr<bool>& ran) mutable { done(ran.status()); },
-      start);
+  core_->callbacks().Run(core_->watch().Begin("Erase"), refusal, std::move(done), start);
 }
 
 }  // namespace engine::inline libhalo

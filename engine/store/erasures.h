@@ -8,6 +8,7 @@
 #include "engine/base/workers.h"
 #include "engine/store.h"
 #include "engine/store/known_keys.h"
+#include "engine/store/queued_call.h"
 
 namespace engine::inline libhalo {
 
@@ -36,7 +37,8 @@ class Erasures {
   struct Request;
   struct Waiter {
     Duration timeout;
-    Store::Callback<absl::Status> done;
+    std::shared_ptr<Request> request;
+    std::shared_ptr<QueuedCall> queued;
   };
   // These count a table's rows that are no key any more. They change with each removal.
   struct Progress {
@@ -47,7 +49,7 @@ class Erasures {
   };
 
   void RemoveSome(const std::shared_ptr<Request>& request);
-  void AwaitPurge(const Stream& table, Waiter waiter);
+  void AwaitPurge(const std::shared_ptr<Request>& request);
   void PurgeForWaiters(const Stream& table);
   absl::Status PurgeIfNobodyHas(const Stream& table);
   void PlanPurges(const View& view);

@@ -42,6 +42,9 @@ class FetchCall final : public Call {
     fetched_.view = view.value_or(nullptr);
     if (status.ok() && request_.read_records) {
       core_.readers().Post(std::bind_front(&FetchCall::ReadRecords, Self()));
+    } else if (status.ok() && request_.needs_thread) {
+      waits_for_thread_ = true;
+      core_.read_threads().Post(std::bind_front(&FetchCall::EndAttempt, Self(), status));
     } else {
       EndAttempt(status);
     }
@@ -64,13 +67,17 @@ class FetchCall final : public Call {
 
   void Finish(const absl::Status& status) override {
     auto done = std::exchange(done_, nullptr);
-    status.ok() ? done(std::move(fetched_)) : done(status);
+    if (status.ok()) {
+      return done(std::move(fetched_));
+    }
+    done(waits_for_thread_ && absl::IsDeadlineExceeded(status) ? NoThreadError() : status);
   }
 
   StoreCore& core_;
   FetchRequest request_;
   Store::Callback<absl::StatusOr<Fetched>> done_;
   Fetched fetched_;
+  std::atomic<bool> waits_for_thread_ = false;
 };
 
 class LongReadCall final : public Call {

@@ -16,6 +16,9 @@ struct FetchRequest {
   // returns any record, the call waits as AwaitReplication does.
   std::function<absl::StatusOr<std::vector<Record>>(const View& view)> read_records = {};
   std::stop_token stop = {};
+  // Whether `done` gets its view on one of StoreCore::read_threads, where it may block. The call
+  // keeps its deadline while it waits for that thread.
+  bool needs_thread = false;
 };
 
 struct Fetched {

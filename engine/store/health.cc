@@ -13,6 +13,7 @@
 #include "engine/store/own_streams.h"
 #include "engine/tables/disk/disk_tables.h"
 #include "engine/tables/disk/folder_status.h"
+#include "engine/tables/reserved.h"
 #include "engine/tables/table_image.h"
 
 namespace engine::inline libhalo {
@@ -169,6 +170,21 @@ void AddDiskMetrics(const FolderStatus& folder, const MetricLabels& labels, Samp
                   folder.faults.load(), labels);
 }
 
+// A table on disk keeps the numbers of its rows in memory, so this reads no disk.
+void AddRowCounts(const TableImage& image, Samples& metrics) {
+  const Stream& stream = image.table->stream;
+  if (Raw(stream.id()) >= kFirstOwnStream) {
+    return;
+  }
+  for (std::size_t slot = stream.definition().spec.keyed ? 0 : 1;
+       slot <= image.table->derived.size(); ++slot) {
+    if (const auto rows = image.layer.Count({.slot = slot}, std::nullopt, ""); rows.ok()) {
+      metrics.Gauge("halo_table_rows", "The rows of the table or derived table.", *rows,
+                    {{"table", image.table->TableIn(slot).name()}});
+    }
+  }
+}
+
 void AddOwnMetrics(StoreCore& core, const StoreHealth& health, Samples& metrics) {
   metrics.Gauge("halo_ready", "Whether this process can read and write.",
                 health.ready.ok() ? 1 : 0);
@@ -199,6 +215,7 @@ void AddOwnMetrics(StoreCore& core, const StoreHealth& health, Samples& metrics)
                       image.index_faults[i].clashes.size(), {{"index", index.name()}});
       }
     }
+    AddRowCounts(image, metrics);
     if (image.folder != nullptr) {
       AddDiskMetrics(*image.folder, {{"stream", stream.name()}}, metrics);
     }
@@ -254,6 +271,10 @@ std::string Store::Metrics() const {
   AddRuntimeMetrics(core_->runtime(), metrics);
   AddOwnMetrics(*core_, Health(), metrics);
   AddWriteMetrics(core_->runtime().committer().counters(), metrics);
+  metrics.Histogram("halo_commit_duration_seconds",
+                    "The time of a transaction, which several writes can share.",
+                    core_->runtime().committer().durations());
+  core_->watch().AddMetrics(metrics);
   return MetricsText(metrics);
 }
 

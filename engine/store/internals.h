@@ -1,4 +1,4 @@
-// Reaches the parts of a Store that programs do not see. The engine's tests use it.
+// Reaches the parts of a Store that programs do not see. The store and the engine's tests use it.
 
 #pragma once
 
@@ -21,6 +21,10 @@ struct StoreInternals {
   static inline void (*adjust_options)(const std::vector<Stream>&, StoreOptions&) = nullptr;
 
   static StoreCore& CoreOf(const Store& store) { return *store.core_; }
+  // Returns a store that does not keep the core alive.
+  static Store Borrow(StoreCore& core) {
+    return Store(std::shared_ptr<StoreCore>(std::shared_ptr<StoreCore>(), &core));
+  }
 };
 
 inline Runtime& RuntimeOf(const Store& store) {

@@ -146,9 +146,11 @@ absl::StatusOr<std::unique_ptr<Store>> StoreInternals::Open(const OpenBackend& o
 }
 
 absl::StatusOr<std::string> Store::Id() {
-  ASSIGN_OR_RETURN(const Fetched fetched,
-                   FetchAndWait(*core_, {core_->runtime().main(), core_->NewDeadline()}));
-  return Lineage::In(*fetched.view, kOwnLineageStream).newest().store_id;
+  return core_->watch().Run("Id", [&]() -> absl::StatusOr<std::string> {
+    ASSIGN_OR_RETURN(const Fetched fetched,
+                     FetchAndWait(*core_, {core_->runtime().main(), core_->NewDeadline()}));
+    return Lineage::In(*fetched.view, kOwnLineageStream).newest().store_id;
+  });
 }
 
 }  // namespace engine::inline libhalo

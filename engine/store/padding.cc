@@ -184,17 +184,19 @@ absl::Status FinishCompaction(StoreCore& core, Timestamp now, const Retentions& 
 }
 
 absl::Status Store::Purge(const Stream& table, std::optional<Duration> timeout) {
-  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
-  RETURN_IF_ERROR(CheckTimeout(timeout));
-  RETURN_IF_ERROR(core_->declared().CheckHasRecords(table));
-  if (table.definition().holds_events) {
-    return absl::InvalidArgumentError("the events of " + table.name() + " cannot be removed");
-  }
-  const absl::Status status =
-      engine::Purge(*core_, table, timeout.value_or(core_->options().timeout));
-  return status.ok() ? status
-                     : absl::Status(status.code(), "the purge is not finished, so repeat it: " +
-                                                       MessageOf(status));
+  return core_->watch().Run("Purge", [&]() -> absl::Status {
+    RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
+    RETURN_IF_ERROR(CheckTimeout(timeout));
+    RETURN_IF_ERROR(core_->declared().CheckHasRecords(table));
+    if (table.definition().holds_events) {
+      return absl::InvalidArgumentError("the events of " + table.name() + " cannot be removed");
+    }
+    const absl::Status status =
+        engine::Purge(*core_, table, timeout.value_or(core_->options().timeout));
+    return status.ok() ? status
+                       : absl::Status(status.code(), "the purge is not finished, so repeat it: " +
+                                                         MessageOf(status));
+  });
 }
 
 }  // namespace engine::inline libhalo

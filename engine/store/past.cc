@@ -214,17 +214,20 @@ absl::StatusOr<PastStore> PastStore::Open(const std::string& where, std::vector<
 
 absl::StatusOr<PastStore> PastStore::Open(Store& store, const AsOf& point,
                                           std::optional<Duration> timeout) {
-  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kReads));
-  RETURN_IF_ERROR(CheckTimeout(timeout));
-  StoreCore& core = *store.core_;
-  const auto replayed =
-      std::make_shared<Replayed>(Replayed{core.declared(), DirectoryOfFolders(core.options())});
-  const Deadline deadline = core.NewDeadline(timeout);
-  RETURN_IF_ERROR(FetchAndRead(core, deadline, [&](const View& /*present*/, const auto& has_ended) {
-    return ReplayInTurn(core, deadline, has_ended,
-                        std::bind_front(&Replayed::Replay, replayed, point.At(core.Now())));
-  }));
-  return PastStore(replayed);
+  return store.core_->watch().Run("OpenPast", [&]() -> absl::StatusOr<PastStore> {
+    RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kReads));
+    RETURN_IF_ERROR(CheckTimeout(timeout));
+    StoreCore& core = *store.core_;
+    const auto replayed =
+        std::make_shared<Replayed>(Replayed{core.declared(), DirectoryOfFolders(core.options())});
+    const Deadline deadline = core.NewDeadline(timeout);
+    RETURN_IF_ERROR(
+        FetchAndRead(core, deadline, [&](const View& /*present*/, const auto& has_ended) {
+          return ReplayInTurn(core, deadline, has_ended,
+                              std::bind_front(&Replayed::Replay, replayed, point.At(core.Now())));
+        }));
+    return PastStore(replayed);
+  });
 }
 
 absl::Status PastStore::Read(const ReadFunction& read) const {

@@ -35,37 +35,19 @@ absl::Status CheckHasHistory(const StoreCore& core, const Stream& table) {
              : absl::InvalidArgumentError("stream " + table.name() + " has no keys; use Subscribe");
 }
 
-}  // namespace
-
-absl::Status Store::Read(const ReadFunction& read, const ReadOptions& options) {
+absl::StatusOr<std::vector<Record>> ReadHistoryPage(StoreCore& core, const Stream& table,
+                                                    std::string_view key,
+                                                    const HistoryOptions& options) {
   RETURN_IF_ERROR(CheckRead(options.timeout));
-  return ReadFetched(*core_, read, options.stop, FetchAndWait(*core_, RequestOf(*core_, options)));
-}
-
-void Store::ReadAsync(ReadFunction read, const ReadOptions& options, Callback<absl::Status> done) {
-  core_->callbacks().Run<Fetched>(
-      CheckRead(options.timeout),
-      [&core = *core_, read = std::move(read), stop = options.stop,
-       done = std::move(done)](const absl::StatusOr<Fetched>& fetched) mutable {
-        done(ReadFetched(core, read, stop, fetched));
-      },
-      [&](Callback<absl::StatusOr<Fetched>> end) {
-        Fetch(*core_, RequestOf(*core_, options), std::move(end));
-      });
-}
-
-absl::StatusOr<std::vector<Record>> Store::History(const Stream& table, std::string_view key,
-                                                   const HistoryOptions& options) {
-  RETURN_IF_ERROR(CheckRead(options.timeout));
-  RETURN_IF_ERROR(CheckHasHistory(*core_, table));
-  const Deadline deadline = core_->NewDeadline(options.timeout);
+  RETURN_IF_ERROR(CheckHasHistory(core, table));
+  const Deadline deadline = core.NewDeadline(options.timeout);
   std::optional<std::vector<Record>> page;
-  const auto read = [&, &core = *core_](const View& view, const auto& has_ended) -> absl::Status {
+  const auto read = [&](const View& view, const auto& has_ended) -> absl::Status {
     ASSIGN_OR_RETURN(page,
                      KeyHistory(core, view, table, key, deadline, has_ended).ReadPage(options));
     return page ? core.AddMetadata(view, *page, deadline) : absl::OkStatus();
   };
-  RETURN_IF_ERROR(FetchAndRead(*core_, deadline, read));
+  RETURN_IF_ERROR(FetchAndRead(core, deadline, read));
   if (!page) {
     return MarkedAsHistoryChanged("the history of " + table.name() +
                                   " has changed, or `after` names no record of this key");
@@ -73,27 +55,27 @@ absl::StatusOr<std::vector<Record>> Store::History(const Stream& table, std::str
   return *std::move(page);
 }
 
-absl::StatusOr<std::vector<Record>> Store::History(const Stream& table, std::string_view key,
-                                                   std::size_t limit,
-                                                   std::optional<Duration> timeout) {
+absl::StatusOr<std::vector<Record>> ReadNewestHistory(StoreCore& core, const Stream& table,
+                                                      std::string_view key, std::size_t limit,
+                                                      std::optional<Duration> timeout) {
   RETURN_IF_ERROR(CheckRead(timeout));
-  RETURN_IF_ERROR(CheckHasHistory(*core_, table));
-  const Deadline deadline = core_->NewDeadline(timeout);
+  RETURN_IF_ERROR(CheckHasHistory(core, table));
+  const Deadline deadline = core.NewDeadline(timeout);
   std::vector<Record> records;
-  const auto read = [&, &core = *core_](const View& view, const auto& has_ended) -> absl::Status {
+  const auto read = [&](const View& view, const auto& has_ended) -> absl::Status {
     ASSIGN_OR_RETURN(records, KeyHistory(core, view, table, key, deadline, has_ended).Read(limit));
     return core.AddMetadata(view, records, deadline);
   };
-  RETURN_IF_ERROR(FetchAndRead(*core_, deadline, read));
+  RETURN_IF_ERROR(FetchAndRead(core, deadline, read));
   return records;
 }
 
-absl::StatusOr<Stream::Definition::State> Store::FoldAsOf(const Stream& table, std::string_view key,
-                                                          const AsOf& point,
-                                                          std::optional<Duration> timeout) {
+absl::StatusOr<Stream::Definition::State> FoldKeyAsOf(StoreCore& core, const Stream& table,
+                                                      std::string_view key, const AsOf& point,
+                                                      std::optional<Duration> timeout) {
   RETURN_IF_ERROR(CheckRead(timeout));
-  RETURN_IF_ERROR(CheckHasHistory(*core_, table));
-  const Deadline deadline = core_->NewDeadline(timeout);
+  RETURN_IF_ERROR(CheckHasHistory(core, table));
+  const Deadline deadline = core.NewDeadline(timeout);
   const TableSpec without_indexes{table};
   TableRowPtr row;
   absl::Status refusal;  // Another attempt would not mend this.
@@ -108,15 +90,65 @@ absl::StatusOr<Stream::Definition::State> Store::FoldAsOf(const Stream& table, s
     }
     return next.status();
   };
-  const auto read = [&, &core = *core_](const View& view, const auto& has_ended) {
+  const auto read = [&](const View& view, const auto& has_ended) {
     row = nullptr;
     const absl::Status status = KeyHistory(core, view, table, key, deadline, has_ended)
                                     .VisitAsOf(point.At(core.Now()), fold);
     return refusal.ok() ? status : absl::OkStatus();
   };
-  RETURN_IF_ERROR(FetchAndRead(*core_, deadline, read));
+  RETURN_IF_ERROR(FetchAndRead(core, deadline, read));
   RETURN_IF_ERROR(refusal);
   return row == nullptr ? nullptr : row->state;
+}
+
+}  // namespace
+
+absl::Status Store::Read(const ReadFunction& read, const ReadOptions& options) {
+  return core_->watch().Run("Read", [&, &core = *core_]() -> absl::Status {
+    RETURN_IF_ERROR(CheckRead(options.timeout));
+    return ReadFetched(core, read, options.stop, FetchAndWait(core, RequestOf(core, options)));
+  });
+}
+
+// The callback owns `read`, so the caller's functions are destroyed on the callbacks' thread.
+void Store::ReadAsync(ReadFunction read, const ReadOptions& options, Callback<absl::Status> done) {
+  auto owned = std::make_unique<const ReadFunction>(std::move(read));
+  const auto start = [&, &core = *core_, &kept = *owned](auto end) {
+    FetchRequest request = RequestOf(core, options);
+    request.needs_thread = true;
+    Fetch(core, std::move(request),
+          [&core, &kept, stop = options.stop, fence = core.callbacks().default_fence(),
+           end = std::move(end)](const absl::StatusOr<Fetched>& fetched) mutable {
+            const Callbacks::FenceScope fenced(&core.callbacks(), std::move(fence));
+            end(ReadFetched(core, kept, stop, fetched));
+          });
+  };
+  core_->callbacks().Run<absl::Status>(
+      core_->watch().Begin("Read"), CheckRead(options.timeout),
+      [owned = std::move(owned), done = std::move(done)](absl::Status status) mutable {
+        done(std::move(status));
+      },
+      start);
+}
+
+absl::StatusOr<std::vector<Record>> Store::History(const Stream& table, std::string_view key,
+                                                   const HistoryOptions& options) {
+  return core_->watch().Run("History",
+                            [&] { return ReadHistoryPage(*core_, table, key, options); });
+}
+
+absl::StatusOr<std::vector<Record>> Store::History(const Stream& table, std::string_view key,
+                                                   std::size_t limit,
+                                                   std::optional<Duration> timeout) {
+  return core_->watch().Run("History",
+                            [&] { return ReadNewestHistory(*core_, table, key, limit, timeout); });
+}
+
+absl::StatusOr<Stream::Definition::State> Store::FoldAsOf(const Stream& table, std::string_view key,
+                                                          const AsOf& point,
+                                                          std::optional<Duration> timeout) {
+  return core_->watch().Run("ReadAsOf",
+                            [&] { return FoldKeyAsOf(*core_, table, key, point, timeout); });
 }
 
 }  // namespace engine::inline libhalo

@@ -116,8 +116,10 @@ absl::Status RestoreWatch::CheckJobMayRun(bool fires_timers) const {
 }
 
 absl::Status Store::ConfirmRestore() {
-  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
-  return core_->restore_watch().Confirm();
+  return core_->watch().Run("ConfirmRestore", [&]() -> absl::Status {
+    RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
+    return core_->restore_watch().Confirm();
+  });
 }
 
 }  // namespace engine::inline libhalo

@@ -162,29 +162,32 @@ void Store::NextAsync(const Stream& stream, Checkpoint after, Duration wait, Nex
 
 void Store::NextAsync(std::vector<Stream> streams, MergedCheckpoint after, Duration wait,
                       NextPage::Done done, const std::stop_token& stop) {
-  core_->callbacks().Run<std::vector<Record>>(
-      CheckNext(*core_, streams, after), std::move(done), [&](NextPage::Done end) {
+  core_->callbacks().Run(
+      core_->watch().Begin("Next"), CheckNext(*core_, streams, after), std::move(done),
+      [&](NextPage::Done end) {
         NextPage{*core_, std::move(streams), std::move(after), wait, stop}.Start(std::move(end));
       });
 }
 
 absl::StatusOr<std::vector<Record>> MergedSubscription::Next(Duration wait) {
-  RETURN_IF_ERROR(CheckNext(*core_, streams_, checkpoint_));
-  const NextPage next{*core_, streams_, checkpoint_, wait};
-  auto records =
-      Await<std::vector<Record>>([&](NextPage::Done done) { next.Start(std::move(done)); });
-  const bool is_outage =
-      absl::IsUnavailable(records.status()) || absl::IsDeadlineExceeded(records.status());
-  outage_deadline_ =
-      is_outage ? outage_deadline_.EarlierOf(core_->NewDeadline()) : Deadline::Infinite();
-  if (is_outage && next.has_wait && next.until.HasPassed() && !outage_deadline_.HasPassed()) {
-    return std::vector<Record>();
-  }
-  RETURN_IF_ERROR(records.status());
-  for (const Record& record : *records) {
-    checkpoint_.Pass(record);
-  }
-  return records;
+  return core_->watch().Run("Next", [&]() -> absl::StatusOr<std::vector<Record>> {
+    RETURN_IF_ERROR(CheckNext(*core_, streams_, checkpoint_));
+    const NextPage next{*core_, streams_, checkpoint_, wait};
+    auto records =
+        Await<std::vector<Record>>([&](NextPage::Done done) { next.Start(std::move(done)); });
+    const bool is_outage =
+        absl::IsUnavailable(records.status()) || absl::IsDeadlineExceeded(records.status());
+    outage_deadline_ =
+        is_outage ? outage_deadline_.EarlierOf(core_->NewDeadline()) : Deadline::Infinite();
+    if (is_outage && next.has_wait && next.until.HasPassed() && !outage_deadline_.HasPassed()) {
+      return std::vector<Record>();
+    }
+    RETURN_IF_ERROR(records.status());
+    for (const Record& record : *records) {
+      checkpoint_.Pass(record);
+    }
+    return records;
+  });
 }
 
 absl::StatusOr<std::vector<Record>> Subscription::Next(Duration wait) {

@@ -103,12 +103,14 @@ absl::StatusOr<bool> DropUniqueIndex(StoreCore& core, const std::string& table,
 }
 
 absl::Status Store::DropUniqueIndex(const Stream& table, const std::string& name) {
-  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
-  RETURN_IF_ERROR(core_->declared().CheckHasRecords(table));
-  if (DeclaresUnique(*core_->declared().Locate(table).value()->table, name)) {
-    return absl::InvalidArgumentError("this program still declares the unique index " + name);
-  }
-  return engine::DropUniqueIndex(*core_, table.name(), name).status();
+  return core_->watch().Run("DropUniqueIndex", [&]() -> absl::Status {
+    RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
+    RETURN_IF_ERROR(core_->declared().CheckHasRecords(table));
+    if (DeclaresUnique(*core_->declared().Locate(table).value()->table, name)) {
+      return absl::InvalidArgumentError("this program still declares the unique index " + name);
+    }
+    return engine::DropUniqueIndex(*core_, table.name(), name).status();
+  });
 }
 
 }  // namespace engine::inline libhalo

@@ -195,11 +195,13 @@ absl::Status CheckWrite(const StoreCore& core, const TypelessWrite& write,
 
 absl::Status LoadResult(const TypelessWrite& write, std::string_view answer) {
   const std::optional<std::string_view> result = ResultIn(answer);
-  if (!result) {
-    return absl::AlreadyExistsError("Write has used the retry key, so no result is stored");
+  if (!result && !write.is_result_optional) {
+    return absl::AlreadyExistsError(
+        "the retry key has committed, but no result is stored; a result that is a std::optional "
+        "would be empty");
   }
   const absl::Status loaded =
-      RunUserCode(AllowedCalls::kNone, [&] { return write.load_result(*result); });
+      RunUserCode(AllowedCalls::kNone, [&] { return write.load_result(result); });
   return loaded.ok() ? loaded
                      : absl::AlreadyExistsError(
                            "the retry key has committed, but its result cannot be read: " +
@@ -251,9 +253,12 @@ void StartCommitWrite(StoreCore& core, std::function<absl::Status(ViewReader& st
 }
 
 absl::StatusOr<WriteResult> Store::Commit(const TypelessWrite& write, const WriteOptions& options) {
-  RETURN_IF_ERROR(CheckWrite(*core_, write, options));
-  return Await<WriteResult>(
-      [&](WriteCallback done) { StartWrite(*core_, write, options, std::move(done)); });
+  const auto commit = [&]() -> absl::StatusOr<WriteResult> {
+    RETURN_IF_ERROR(CheckWrite(*core_, write, options));
+    return Await<WriteResult>(
+        [&](WriteCallback done) { StartWrite(*core_, write, options, std::move(done)); });
+  };
+  return core_->watch().Run("Write", commit, options.metadata);
 }
 
 // The callback owns the write, so the caller's functions are destroyed on the callbacks' thread.
@@ -261,8 +266,8 @@ void Store::CommitAsync(TypelessWrite write, const WriteOptions& options, WriteC
   auto owned = std::make_unique<const TypelessWrite>(std::move(write));
   const TypelessWrite& kept = *owned;
   const absl::Status refusal = CheckWrite(*core_, kept, options);
-  core_->callbacks().Run<WriteResult>(
-      refusal,
+  core_->callbacks().Run<absl::StatusOr<WriteResult>>(
+      core_->watch().Begin("Write", options.metadata), refusal,
       [owned = std::move(owned), done = std::move(done)](
           absl::StatusOr<WriteResult> result) mutable { done(std::move(result)); },
       [&](WriteCallback end) { StartWrite(*core_, kept, options, std::move(end)); });

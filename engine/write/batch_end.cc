@@ -173,6 +173,7 @@ void EndUnknown(CommitContext& context, Batch& batch, const LockedState& state,
 void NoteAcknowledged(CommitContext& context, const Origin& origin, Duration began, Duration sent) {
   const Duration ended = context.options.clock->SinceBoot();
   context.estimate.Note(ended - sent, ended);
+  context.durations.Add(ended - began);
   if (context.options.times != nullptr) {
     context.options.times->Add(ended - began, ended);
   }

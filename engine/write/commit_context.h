@@ -13,8 +13,8 @@
 
 namespace engine::inline libhalo {
 
-// A Committer owns it. Other threads than the committer's use only the options, the queue, and
-// what the mutex guards.
+// A Committer owns it. Other threads than the committer's use only the options, the queue, the
+// durations, and what the mutex guards.
 struct CommitContext {
   Journal& journal;
   Follower& follower;
@@ -26,6 +26,7 @@ struct CommitContext {
   Duration last_judging = {};  // It has taken this long to judge the last batch.
   // A guess has missed although nobody else had written, and no batch has been quick since.
   bool has_guess_expired = false;
+  LatencyHistogram durations = {};
 
   mutable Mutex mutex = {};
   absl::Status audit_damage ABSL_GUARDED_BY(mutex) = absl::OkStatus();

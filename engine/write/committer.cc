@@ -100,4 +100,8 @@ Committer::Counters Committer::counters() const {
   return context_->counters;
 }
 
+LatencyHistogram::Totals Committer::durations() const {
+  return context_->durations.Read();
+}
+
 }  // namespace engine::inline libhalo

@@ -31,6 +31,7 @@
 
 #include "engine/backend/journal.h"
 #include "engine/base/thread.h"
+#include "engine/base/time_histogram.h"
 #include "engine/heartbeat/proof.h"
 #include "engine/state/follower.h"
 #include "engine/write/batch.h"
@@ -108,6 +109,8 @@ class Committer {
     std::array<std::uint64_t, kPinNames.size()> writes = {};
   };
   Counters counters() const;
+  // The times of the acknowledged transactions since the start.
+  LatencyHistogram::Totals durations() const;
 
  private:
   const std::unique_ptr<CommitContext> context_;

@@ -14,6 +14,7 @@
 #include <gtest/gtest.h>
 
 #include "engine/http_status.h"
+#include "engine/store/read_threads.h"
 #include "tests/support/status_matchers.h"
 
 namespace engine::inline libhalo {
@@ -230,8 +231,11 @@ TEST_F(AsioCancellationTest, CancellationAfterTheEndDoesNothing) {
 }
 
 TEST_F(AsioCancellationTest, FunctionOfACancelledReadNeverRuns) {
-  small->ReadAsync([&](const Reader&) { may_go_on.wait(); }, [](const absl::Status&) {},
-                   Freshness::kCached);
+  small = Store::Open(":memory:", {counts, notes}).value();
+  for (std::size_t i = 0; i < ReadThreads::kMaxThreads; ++i) {
+    small->ReadAsync([&](const Reader&) { may_go_on.wait(); }, [](const absl::Status&) {},
+                     Freshness::kCached);
+  }
   int runs = 0;
   asio::Read(
       *small, [&](const Reader&) { return ++runs; }, Freshness::kLatest, std::nullopt, Token());

@@ -23,9 +23,9 @@ HEAD = """\
 This page lists every metric with its meaning. `./dev openapi` generates it from the sources.
 [Monitoring](../operate/monitoring.md) says which metrics to watch.
 
-A name that ends in `_total` is a counter, and the durations of requests and statements are
-histograms. The other metrics are gauges. `GET /metrics` shows their labels. A metric of an optional
-feature appears once that feature is in use.
+A name that ends in `_total` is a counter, and the durations of requests, statements, calls and
+commits are histograms. The other metrics are gauges. `GET /metrics` shows their labels. A metric of
+an optional feature appears once that feature is in use.
 """
 
 

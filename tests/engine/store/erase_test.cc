@@ -56,6 +56,23 @@ class EraseTest : public LibraryTest {
   const PersonKeys keys{6, "person-keys"};
 };
 
+TEST_F(EraseTest, AnErasureKeepsItsTimeoutBehindAnotherOnesPurge) {
+  ASSERT_OK(Note("a", {"Ada Street 1"}));
+  const std::vector<std::string> nobody;
+  const int begins = engine->begins;
+  engine->holds_writes = true;
+  Answers patient;
+  store->EraseAsync(keys, nobody, {}, patient.NewCallback());
+  ASSERT_TRUE(support::WaitFor([&] { return engine->begins > begins; }, support::Soon()));
+  Answers hurried;
+  store->EraseAsync(keys, nobody, std::chrono::milliseconds(10), hurried.NewCallback());
+  EXPECT_TRUE(hurried.WaitForAll());
+  EXPECT_EQ(hurried.Count(StatusCode::kDeadlineExceeded), 1);
+  engine->holds_writes = false;
+  EXPECT_TRUE(patient.WaitForAll());
+  EXPECT_EQ(patient.Count(StatusCode::kOk), 1);
+}
+
 TEST_F(EraseTest, OnlyThatPersonsFieldsAreGoneAndTheyCanComeBack) {
   ASSERT_OK(Note("a", {"Ada Street 1", ""}));
   ASSERT_OK(Note("b", {"Ben Road 2"}));

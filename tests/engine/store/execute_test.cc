@@ -1,4 +1,5 @@
 #include "engine/outcome.h"
+#include "engine/store/call.h"
 #include "engine/store/internals.h"
 #include "engine/store/retry_key.h"
 #include "tests/engine/store/fixture.h"
@@ -52,6 +53,29 @@ TEST_F(LibraryTest, ExecuteFailsIfTheRetryKeyHasNoResultOfItsType) {
   EXPECT_THAT(store->Execute(NextInvoice, {.retry_key = "receipt", .request = "r"}).status(),
               StatusIs(StatusCode::kAlreadyExists, HasSubstr("cannot be read")));
   EXPECT_EQ(store->Read(kAccounts, "invoices").value(), 0);
+}
+
+TEST_F(LibraryTest, ARouteThatGainsOrLosesAResultAnswersItsRetries) {
+  const auto maybe = [](const Reader& state) {
+    return Outcome<std::optional<int>>{NextInvoice(state)->changes, NextInvoice(state)->result};
+  };
+  const WriteOptions without = {.retry_key = "without", .request = "r"};
+  const WriteOptions with = {.retry_key = "with", .request = "r"};
+  const WriteResult first = store->Execute(Deposit, without).value();
+  EXPECT_EQ(store->Execute(maybe, with).value(), 1);
+  const auto peer = OpenPeer();
+  for (Store* process : {store.get(), peer.get()}) {
+    EXPECT_EQ(process->Execute(maybe, without).value(), std::nullopt);
+    EXPECT_EQ(process->Write(Deposit, without).value().tx, first.tx);
+    EXPECT_EQ(process->Execute(maybe, with).value(), 1);
+    EXPECT_EQ(process->Execute(NextInvoice, with).value(), 1);
+    const auto again = Await<WriteResult>([&](auto done) {
+      process->ExecuteAsync([](const Reader& state) { return *Deposit(state); }, with, done);
+    });
+    EXPECT_TRUE(again.value().is_repeated);
+  }
+  EXPECT_EQ(store->Read(kAccounts, "a").value(), 1);
+  EXPECT_EQ(store->Read(kAccounts, "invoices").value(), 1);
 }
 
 TEST_F(LibraryTest, OnlyARetryKeyNeedsACodec) {

@@ -5,7 +5,7 @@ store_cases += files('placed_conflicts_test.cc', 'placed_numbers_test.cc', 'plac
   'subscription_test.cc', 'timers_test.cc', 'write_test.cc')
 store_cases += files('parallel_outbox_test.cc', 'parked_test.cc')
 store_cases += files('failing_job_test.cc', 'placed_copies_test.cc', 'placed_durability_test.cc',
-  'standby_test.cc', 'connections_test.cc')
+  'standby_test.cc', 'connections_test.cc', 'call_watch_test.cc', 'read_threads_test.cc')
 read_models_cases += files('flat_test.cc', 'merged_test.cc', 'past_test.cc', 'read_test.cc',
   'write_order_test.cc')
 read_models_cases += files('due_rows_test.cc', 'erase_test.cc', 'history_pages_test.cc',

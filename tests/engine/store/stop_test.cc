@@ -57,6 +57,30 @@ TEST_F(LibraryOutageTest, EachCallbackRunsOnceAfterTheOutageAndCachedReadsGoOnDu
   store->Stop();
 }
 
+// The calls spend most of their timeout waiting for a thread. A second timeout would end after the
+// read's.
+TEST_F(LibraryOutageTest, ACallHasOneTimeoutForItsThreadAndTheDatabase) {
+  store = Open(std::chrono::seconds(1));
+  proxy->Hold(support::FaultProxy::Direction::kBoth);
+  Answers answers;
+  for (int i = 0; i < 8; ++i) {
+    store->HistoryAsync(kAccounts, "a", {.timeout = std::chrono::milliseconds(900)},
+                        answers.NewCallback());
+  }
+  store->IdAsync(answers.NewCallback());
+  store->JobCheckpointAsync("job", kAccounts, answers.NewCallback());
+  store->SkipEventAsync("job", kAccounts, Position{1}, answers.NewCallback());
+  store->ResetJobAsync("job", kAccounts, {}, answers.NewCallback());
+  store->RemoveJobAsync("job", {kAccounts}, answers.NewCallback());
+  const absl::StatusOr<int> late = Await<int>([&](auto done) {
+    store->ReadAsync(
+        [](const Reader&) {}, {.timeout = std::chrono::milliseconds(1800)},
+        [&, done](const auto&) { done(answers.Count(StatusCode::kDeadlineExceeded)); });
+  });
+  EXPECT_EQ(late.value(), 13);
+  store->Stop();
+}
+
 TEST_F(LibraryOutageTest, StopEndsCallsAndJobsWhileTheDatabaseIsSilent) {
   auto job = store->RunAsLeader("job", [](Term& term) {
     term.WaitUntilEnded(Deadline::Infinite());

@@ -60,6 +60,20 @@ TEST_F(OnDiskTest, PointersStayValidAcrossLookUpsAndAFlush) {
   }));
 }
 
+TEST_F(OnDiskTest, AScrapeCountsTheRowsWithoutReadingTheDisk) {
+  ASSERT_OK(Open(tickets));
+  ASSERT_OK(Fill(*store, tickets, 100));
+  ASSERT_OK(Flush(tickets));
+  ASSERT_OK(Open(tickets));
+  const double reads = Metric("halo_disk_reads_total");
+  const auto metrics = support::Exposition::Parse(store->Metrics()).value();
+  EXPECT_EQ(Metric("halo_disk_reads_total"), reads);
+  EXPECT_EQ(metrics.Value("halo_table_rows", {{"table", "tickets"}}), 101);
+  const auto count = [&](const Reader& state) { return state.CountPrefix(tickets.by_amount, ""); };
+  EXPECT_EQ(metrics.Value("halo_table_rows", {{"table", tickets.by_amount.name()}}),
+            store->Query(count).value());
+}
+
 TEST_F(OnDiskTest, NothingKeepsAllRowsInMemory) {
   constexpr int kKeys = 4000;
   setup.memory = std::size_t{2} << 20;
