@@ -5,24 +5,34 @@
 #pragma once
 
 #include <charconv>
+#include <csignal>
 #include <cstdint>
+#include <cstdio>
+#include <cstdlib>
 #include <functional>
+#include <memory>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include <absl/cleanup/cleanup.h>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/strand.hpp>
+#include <boost/asio/thread_pool.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
 #include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http.hpp>
 
+#include "engine/base/mutex.h"
 #include "engine/http_status.h"
 #include "engine/store.h"
 
@@ -33,6 +43,10 @@ using Response = boost::beast::http::response<boost::beast::http::string_body>;
 // The request lives until the coroutine has ended. If it throws, or returns an answer that HTTP
 // forbids, the server logs that and answers with 500.
 using Handler = std::function<boost::asio::awaitable<Response>(const Request&)>;
+using StoreHandler = std::function<boost::asio::awaitable<Response>(Store&, const Request&)>;
+// Returns your metrics in Prometheus' text format, which `GET /metrics` adds to the store's. It
+// runs on the event loop, so it must not block.
+using OwnMetrics = std::function<std::string()>;
 
 inline Response Respond(unsigned status, const std::string& content_type, std::string body) {
   Response response(static_cast<boost::beast::http::status>(status), 11, std::move(body));
@@ -72,6 +86,69 @@ namespace http = boost::beast::http;
 inline constexpr auto kWithError = boost::asio::as_tuple(boost::asio::use_awaitable);
 inline constexpr std::uint32_t kMaxHeaderBytes = 65'536;
 
+// Thread-safe. It lets requests use the store from Open until Close, and counts them.
+class Gate {
+ public:
+  // A request holds this until its answer is sent. It is null unless the gate is open.
+  std::shared_ptr<const Store> Enter() {
+    const MutexLock lock(mutex_);
+    if (store_ == nullptr) {
+      return nullptr;
+    }
+    ++requests_;
+    return {store_, [this](const Store* /*store*/) { Leave(); }};
+  }
+  bool is_open() const {
+    const MutexLock lock(mutex_);
+    return store_ != nullptr;
+  }
+
+  void Open(const Store& store) {
+    const MutexLock lock(mutex_);
+    store_ = &store;
+  }
+  // Returns whether it was open.
+  bool Close() {
+    const MutexLock lock(mutex_);
+    changed_.SignalAll();
+    return std::exchange(store_, nullptr) != nullptr;
+  }
+
+  void WaitUntilClosed() {
+    const MutexLock lock(mutex_);
+    while (store_ != nullptr) {
+      changed_.Wait(mutex_);
+    }
+  }
+  void WaitForRequests(Deadline deadline) {
+    const MutexLock lock(mutex_);
+    while (requests_ > 0 && changed_.WaitUntil(mutex_, deadline)) {
+    }
+  }
+
+ private:
+  void Leave() {
+    const MutexLock lock(mutex_);
+    if (--requests_ == 0 && store_ == nullptr) {
+      changed_.SignalAll();
+    }
+  }
+
+  mutable Mutex mutex_;
+  CondVar changed_;
+  const Store* store_ ABSL_GUARDED_BY(mutex_) = nullptr;
+  std::size_t requests_ ABSL_GUARDED_BY(mutex_) = 0;
+};
+
+// Each connection has a copy.
+struct Site {
+  Handler handler;
+  OwnMetrics metrics;
+  std::size_t max_body_bytes;
+  bool has_liveness_probe;
+  std::shared_ptr<Gate> gate = std::make_shared<Gate>();
+};
+
 // Returns an empty text if the server can send the response.
 inline std::string FaultOf(const Response& response) {
   const unsigned status = response.result_int();
@@ -89,20 +166,32 @@ inline std::string FaultOf(const Response& response) {
   return "";
 }
 
-inline boost::asio::awaitable<Response> Answer(const Request& request, const Store& store,
-                                               const Handler& handler) {
+inline std::string MetricsOf(const Store& store, const Site& site) {
+  const std::string text = store.Metrics() + (site.metrics ? site.metrics() : "");
+  return text.ends_with('\n') ? text : text + "\n";
+}
+
+// `store` is null while the gate is closed.
+inline boost::asio::awaitable<Response> Answer(const Request& request, const Store* store,
+                                               const Site& site) {
   const bool is_read = request.method() == http::verb::get || request.method() == http::verb::head;
   const auto path = request.target().substr(0, request.target().find('?'));
-  if (is_read && path == "/readyz") {
-    const absl::Status ready = store.Health().ready;
-    co_return Respond(ready.ok() ? 200 : 503, "text/plain", ready.ToString() + "\n");
+  if (is_read && path == "/healthz" && site.has_liveness_probe) {
+    co_return Respond(200, "text/plain", "OK\n");
   }
-  if (is_read && path == "/metrics") {
-    co_return Respond(200, "text/plain; version=0.0.4", store.Metrics());
+  if (store == nullptr) {
+    co_return Respond(503, "text/plain", "the service is starting or stopping\n");
+  }
+  if (is_read && path == "/readyz") {
+    const absl::Status ready = store->Health().ready;
+    co_return Respond(ready.ok() ? 200 : 503, "text/plain", ready.ToString() + "\n");
   }
   std::string fault;
   try {
-    Response response = co_await handler(request);
+    if (is_read && path == "/metrics") {
+      co_return Respond(200, "text/plain; version=0.0.4", MetricsOf(*store, site));
+    }
+    Response response = co_await site.handler(request);
     fault = FaultOf(response);
     if (fault.empty()) {
       co_return response;
@@ -138,25 +227,25 @@ inline Response Refuse(const boost::system::error_code& error) {
                  "cannot read the request: " + error.message() + "\n");
 }
 
-inline boost::asio::awaitable<void> Converse(boost::beast::tcp_stream stream, const Store& store,
-                                             Handler handler, std::size_t max_body_bytes) {
+inline boost::asio::awaitable<void> Converse(boost::beast::tcp_stream stream, Site site) {
   boost::beast::flat_buffer buffer;
   for (bool goes_on = true; goes_on;) {
     http::request_parser<http::string_body> parser;
     parser.header_limit(kMaxHeaderBytes);
-    parser.body_limit(max_body_bytes);
+    parser.body_limit(site.max_body_bytes);
     stream.expires_after(std::chrono::minutes(1));
     const boost::system::error_code error = co_await ReadRequest(stream, buffer, parser);
     if (error && !parser.got_some()) {
       co_return;
     }
+    const std::shared_ptr<const Store> store = site.gate->Enter();
     Response response;
     if (error) {
       response = Refuse(error);
     } else {
-      response = co_await Answer(parser.get(), store, handler);
+      response = co_await Answer(parser.get(), store.get(), site);
     }
-    goes_on = !error && parser.keep_alive() && parser.get().version() == 11;
+    goes_on = !error && parser.keep_alive() && parser.get().version() == 11 && site.gate->is_open();
     response.keep_alive(goes_on);
     response.prepare_payload();
     if (parser.get().method() == http::verb::head) {
@@ -173,6 +262,21 @@ inline boost::asio::awaitable<void> Converse(boost::beast::tcp_stream stream, co
   }
 }
 
+inline boost::asio::awaitable<void> Accept(boost::asio::ip::tcp::acceptor& acceptor,
+                                           const Site& site) {
+  while (true) {
+    const boost::asio::any_io_executor strand = boost::asio::make_strand(acceptor.get_executor());
+    auto [error, socket] = co_await acceptor.async_accept(strand, kWithError);
+    if (error) {  // The process may be out of descriptors.
+      boost::asio::steady_timer pause(acceptor.get_executor(), std::chrono::milliseconds(100));
+      co_await pause.async_wait(boost::asio::use_awaitable);
+    } else {
+      boost::beast::tcp_stream stream(std::move(socket));
+      boost::asio::co_spawn(strand, Converse(std::move(stream), site), boost::asio::detached);
+    }
+  }
+}
+
 }  // namespace internal
 
 // Serves until the acceptor's context stops, and `store` must live until then. It answers
@@ -181,20 +285,83 @@ inline boost::asio::awaitable<void> Converse(boost::beast::tcp_stream stream, co
 // 431. It closes a connection on which a request takes a minute to arrive.
 inline boost::asio::awaitable<void> Serve(boost::asio::ip::tcp::acceptor acceptor,
                                           const Store& store, Handler handler,
-                                          std::size_t max_body_bytes = 65'536) {
-  while (true) {
-    const boost::asio::any_io_executor strand = boost::asio::make_strand(acceptor.get_executor());
-    auto [error, socket] = co_await acceptor.async_accept(strand, internal::kWithError);
-    if (error) {  // The process may be out of descriptors.
-      boost::asio::steady_timer pause(acceptor.get_executor(), std::chrono::milliseconds(100));
-      co_await pause.async_wait(boost::asio::use_awaitable);
-    } else {
-      boost::beast::tcp_stream stream(std::move(socket));
-      boost::asio::co_spawn(strand,
-                            internal::Converse(std::move(stream), store, handler, max_body_bytes),
-                            boost::asio::detached);
-    }
+                                          std::size_t max_body_bytes = 65'536,
+                                          OwnMetrics metrics = nullptr) {
+  const internal::Site site = {std::move(handler), std::move(metrics), max_body_bytes, false};
+  site.gate->Open(store);
+  co_await internal::Accept(acceptor, site);
+}
+
+// All that Run needs to know of a service.
+struct Service {
+  std::string address;  // As for Listen.
+  std::function<absl::StatusOr<std::unique_ptr<Store>>()> open;
+  // It runs on the one thread of the event loop, so it must not block.
+  StoreHandler handler;
+  // Each starts a job, such as an outbox.
+  std::vector<std::function<absl::StatusOr<std::unique_ptr<Job>>(Store&)>> jobs = {};
+  OwnMetrics metrics = {};
+  // It runs once requests are served, and gets a URL such as `http://127.0.0.1:8080`.
+  std::function<void(const std::string& url)> on_ready = {};
+  std::size_t max_body_bytes = 65'536;
+  // After a signal, the requests in flight can use the store for at most this long.
+  Duration stop_store_after = std::chrono::seconds(1);
+  // A request that has no answer this long after the signal loses its connection.
+  Duration give_up_after = std::chrono::seconds(10);
+};
+
+// Runs a service until SIGINT or SIGTERM. It listens, opens the store, starts the jobs, and then
+// serves as Serve does. It answers `GET /healthz` with 200 from the start, and all other requests
+// with 503 while it starts or stops. It makes the process ignore SIGPIPE.
+//
+// After a signal it waits for the requests in flight, stops the store, sends the last answers, and
+// destroys the jobs and the store. Store::Open cannot be stopped, so a signal during the start ends
+// the process at once, with the status 0. Fails as Listen, `open` or a job's start does.
+inline absl::Status Run(const Service& service) {
+  if (!service.open || !service.handler) {
+    return absl::InvalidArgumentError("a service needs the functions `open` and `handler`");
   }
+  std::signal(SIGPIPE, SIG_IGN);
+  // These are destroyed in reverse order. The store's callbacks need the loop's queue to the end.
+  boost::asio::thread_pool loop(1);
+  HALO_ASSIGN_OR_RETURN(auto acceptor, Listen(loop.get_executor(), service.address));
+  std::ostringstream url;
+  url << "http://" << acceptor.local_endpoint();
+  boost::asio::signal_set signals(loop, SIGINT, SIGTERM);
+  std::unique_ptr<Store> store;
+  const internal::Site site = {
+      [&](const Request& request) { return service.handler(*store, request); }, service.metrics,
+      service.max_body_bytes, true};
+  const absl::Cleanup stop_loop = [&] {
+    loop.stop();
+    loop.join();
+    boost::system::error_code ignored;
+    acceptor.close(ignored);
+  };
+  std::vector<std::unique_ptr<Job>> jobs;
+
+  signals.async_wait([&site](const boost::system::error_code& /*error*/, int /*signal*/) {
+    if (!site.gate->Close()) {
+      std::fflush(nullptr);
+      std::_Exit(EXIT_SUCCESS);
+    }
+  });
+  boost::asio::co_spawn(loop, internal::Accept(acceptor, site), boost::asio::detached);
+  HALO_ASSIGN_OR_RETURN(store, service.open());
+  for (const auto& start : service.jobs) {
+    HALO_ASSIGN_OR_RETURN(jobs.emplace_back(), start(*store));
+  }
+  site.gate->Open(*store);
+  if (service.on_ready) {
+    service.on_ready(url.str());
+  }
+
+  site.gate->WaitUntilClosed();
+  const Deadline give_up = Deadline::After(service.give_up_after);
+  site.gate->WaitForRequests(give_up.EarlierOf(Deadline::After(service.stop_store_after)));
+  store->Stop();
+  site.gate->WaitForRequests(give_up);
+  return absl::OkStatus();
 }
 
 }  // namespace engine::beast::inline libhalo

@@ -2,9 +2,12 @@
 
 #pragma once
 
+#include <map>
+#include <optional>
+#include <string>
 #include <string_view>
 
-#include <absl/status/status.h>
+#include <absl/status/statusor.h>
 
 namespace engine::inline libhalo {
 
@@ -43,5 +46,14 @@ inline unsigned HttpStatusOf(const absl::Status& status) {
 
 // Private to Halo. It is for engine/beast.h, which cannot include the engine's logger.
 void LogFailedHandler(std::string_view method, std::string_view path, std::string_view why);
+
+// Private to Halo. Returns the arguments of a request that fits a pattern of engine/json_api.h, or
+// kInvalidArgument for bad ones. Returns nothing if the method or the path does not fit.
+using RouteArguments = std::map<std::string, std::string>;
+std::optional<absl::StatusOr<RouteArguments>> MatchRoute(std::string_view pattern,
+                                                         std::string_view method,
+                                                         std::string_view target);
+// Private to Halo. Whether it is UTF-8 without control characters.
+bool IsLineOfText(std::string_view text);
 
 }  // namespace engine::inline libhalo

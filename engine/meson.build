@@ -34,7 +34,7 @@ subdir('examples')
 # halo-engine is the library for other programs. docs/library/building.md lists the same headers.
 public_headers = [
   'asio.h', 'audit.h', 'beast.h', 'call_hook.h', 'checkpoint.h', 'flat.h', 'freshness.h',
-  'health.h', 'http_status.h', 'importer.h', 'job.h', 'matchers.h', 'metadata.h',
+  'health.h', 'http_status.h', 'importer.h', 'job.h', 'json_api.h', 'matchers.h', 'metadata.h',
   'on_disk.h', 'outcome.h',
   'past.h', 'person_keys.h', 'read_models.h', 'read_options.h', 'reader.h', 'record.h', 'store.h',
   'subscription.h', 'table.h', 'term.h', 'testing.h',

@@ -1,6 +1,6 @@
 store_lib = static_library('store',
   files('backend.cc', 'background_calls.cc', 'build_files.cc', 'call.cc', 'callbacks.cc',
-        'call_watch.cc', 'checkpoint.cc', 'core.cc', 'read_threads.cc',
+        'call_watch.cc', 'checkpoint.cc', 'core.cc', 'http_routes.cc', 'read_threads.cc',
         'erasures.cc', 'fetch.cc', 'health.cc', 'http_status.cc', 'import_end.cc', 'importer.cc',
         'key_history.cc', 'known_keys.cc', 'lost_writes.cc', 'open.cc', 'own_streams.cc',
         'padding.cc', 'past.cc', 'peers.cc', 'person_keys.cc', 'read.cc', 'releases.cc',

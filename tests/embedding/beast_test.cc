@@ -1,11 +1,19 @@
 #include "engine/beast.h"
 
+#include <filesystem>
+
 #include <boost/asio/thread_pool.hpp>
 #include <boost/asio/write.hpp>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "engine/base/thread.h"
+#include "engine/json_api.h"
 #include "tests/support/http_client.h"
+#include "tests/support/poll.h"
+#include "tests/support/private_directory.h"
+#include "tests/support/reserved_address.h"
+#include "tests/support/row_builder.h"
 #include "tests/support/status_matchers.h"
 
 namespace engine::beast::inline libhalo {
@@ -111,6 +119,163 @@ TEST_F(BeastTest, Ipv6AddressMayHaveBrackets) {
     EXPECT_THAT(Listen(loop.get_executor(), bad),
                 support::StatusIs(absl::StatusCode::kInvalidArgument));
   }
+}
+
+TEST(MatchRouteTest, NamesSegmentsAndTheQuery) {
+  const auto match = [](std::string_view target) {
+    return MatchRoute("GET /shows/{show}/seats/{seat}?after&limit", "GET", target);
+  };
+  EXPECT_EQ(match("/shows/a%2Fb/seats/1+2?after=x+y%26").value().value(),
+            (RouteArguments{{"show", "a/b"}, {"seat", "1+2"}, {"after", "x y&"}, {"limit", ""}}));
+  for (const char* other : {"", "/", "/shows/a/seats", "/shows/a/seats/", "/shows//seats/1",
+                            "/shows/a/seats/1/", "/shows/a/rows/1", "shows/a/seats/1/"}) {
+    EXPECT_FALSE(match(other).has_value()) << other;
+  }
+  EXPECT_FALSE(MatchRoute("GET /shows", "PUT", "/shows").has_value());
+  for (const std::string bad : {"%", "%00", "%ff", "1?seat=2", "1?limit=1&limit=2", "1?after=%7"}) {
+    EXPECT_THAT(match("/shows/a/seats/" + bad).value().status(),
+                support::StatusIs(absl::StatusCode::kInvalidArgument))
+        << bad;
+  }
+}
+
+bool WaitUntilSet(const std::atomic<bool>& flag) {
+  return support::WaitFor([&flag] { return flag.load(); }, support::Soon());
+}
+
+// Run gets its signals from this process.
+class RunTest : public testing::Test {
+ protected:
+  Reply WriteWhenAllowed(const Call& call) {
+    has_request = true;
+    boost::asio::steady_timer pause(co_await boost::asio::this_coro::executor);
+    while (!may_write) {
+      pause.expires_after(std::chrono::milliseconds(1));
+      co_await pause.async_wait(boost::asio::use_awaitable);
+    }
+    const auto note = [this](const Reader& /*state*/) { return Changes{notes.Append("tea")}; };
+    HALO_CO_RETURN_IF_ERROR((co_await asio::Execute(call.store, note, call.once)).status());
+    co_return boost::json::object();
+  }
+  absl::StatusOr<std::unique_ptr<Store>> OpenWhenAllowed() {
+    is_opening = true;
+    WaitUntilSet(may_open);
+    return Store::Open(directory->path() + "/data", {notes});
+  }
+
+  void Start() {
+    running = Thread("run", [this] { EXPECT_OK(beast::Run(service)); });
+    ASSERT_TRUE(WaitUntilSet(may_open ? is_ready : is_opening));
+  }
+  int StatusOf(const std::string& path) const {
+    const auto answer = support::HttpClient("http://" + service.address).Get(path);
+    return answer.ok() ? answer->status : 0;
+  }
+  // Returns the status of a request that is in flight at the signal.
+  int StatusThroughSignal(const std::function<void()>& after_signal) {
+    Start();
+    int status = -1;
+    Thread client("client", [&] { status = StatusOf("/note"); });
+    EXPECT_TRUE(WaitUntilSet(has_request));
+    std::raise(SIGTERM);
+    EXPECT_TRUE(support::WaitFor([this] { return StatusOf("/readyz") != 200; }, support::Soon()));
+    after_signal();
+    client.Join();
+    running.Join();
+    return status;
+  }
+
+  const EventLog notes{1, "notes"};
+  const std::unique_ptr<support::PrivateDirectory> directory =
+      support::PrivateDirectory::Make().value();
+  const support::ReservedAddress address;
+  std::atomic<bool> may_open = true;
+  std::atomic<bool> is_opening = false;
+  std::atomic<bool> is_ready = false;
+  std::atomic<bool> has_request = false;
+  std::atomic<bool> may_write = false;
+  Service service = {
+      .address = "127.0.0.1:" + std::to_string(address.port()),
+      .open = [this] { return OpenWhenAllowed(); },
+      .handler = JsonHandler({{"GET /note", std::bind_front(&RunTest::WriteWhenAllowed, this)}}),
+      .on_ready = [this](const std::string& /*url*/) { is_ready = true; },
+      .stop_store_after = std::chrono::minutes(1),
+      .give_up_after = std::chrono::minutes(1)};
+  Thread running;
+};
+
+TEST_F(RunTest, ProbesAreAnsweredWhileTheStoreOpens) {
+  may_open = false;
+  service.metrics = []() -> std::string { throw std::runtime_error("no metrics"); };
+  SetLogSink([](Severity /*severity*/, std::string_view /*line*/) {});
+  Start();
+  EXPECT_EQ(StatusOf("/healthz"), 200);
+  for (const char* path : {"/readyz", "/metrics", "/note"}) {
+    EXPECT_EQ(StatusOf(path), 503) << path;
+  }
+  may_open = true;
+  ASSERT_TRUE(WaitUntilSet(is_ready));
+  EXPECT_EQ(StatusOf("/readyz"), 200);
+  EXPECT_EQ(StatusOf("/healthz"), 200);
+  EXPECT_EQ(StatusOf("/metrics"), 500);
+  std::raise(SIGINT);
+  running.Join();
+  SetLogSink({});
+}
+
+TEST_F(RunTest, ASignalWhileTheStoreOpensEndsTheProcess) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  service.open = [this] {
+    std::filesystem::remove_all(directory->path());
+    std::raise(SIGTERM);
+    WaitUntilSet(is_ready);
+    return absl::UnavailableError("the process should have ended");
+  };
+  EXPECT_EXIT(beast::Run(service).IgnoreError(), testing::ExitedWithCode(0), "");
+}
+
+TEST_F(RunTest, ARequestInFlightStillWritesWhileNewOnesAreRefused) {
+  const auto after_signal = [this] {
+    EXPECT_EQ(StatusOf("/note"), 503);
+    EXPECT_EQ(StatusOf("/healthz"), 200);
+    may_write = true;
+  };
+  EXPECT_EQ(StatusThroughSignal(after_signal), 200);
+}
+
+TEST_F(RunTest, ALateRequestGetsItsAnswerAndAnOutboxCommitsWhatItHasSent) {
+  ASSERT_OK(OpenWhenAllowed().value()->Write([&](auto&) { return Changes{notes.Append("jam")}; }));
+  std::atomic<bool> is_sending = false;
+  const auto send = [&](const Record& /*event*/, Term& term) {
+    is_sending = true;
+    term.WaitUntilEnded(Deadline::Infinite());
+    return absl::OkStatus();
+  };
+  std::atomic<Store*> store = nullptr;
+  service.jobs = {[&](Store& open) { return (store = &open)->RunOutbox("send", notes, send); }};
+  service.on_ready = [&](const std::string& /*url*/) { is_ready = WaitUntilSet(is_sending); };
+  service.stop_store_after = {};
+  const auto after_signal = [&] {
+    EXPECT_TRUE(support::WaitFor([&] { return !store.load()->Id().ok(); }, support::Soon()));
+    may_write = true;
+  };
+  EXPECT_EQ(StatusThroughSignal(after_signal), 503);
+  EXPECT_EQ(OpenWhenAllowed().value()->JobCheckpoint("send", notes).value().position(),
+            Position{1});
+}
+
+TEST_F(RunTest, ARequestThatNeverEndsLosesItsConnection) {
+  service.give_up_after = std::chrono::milliseconds(10);
+  EXPECT_EQ(StatusThroughSignal([] {}), 0);
+}
+
+TEST_F(RunTest, AFailedStartIsReturned) {
+  service.jobs = {[](Store& store) { return store.RunAsLeader("NO NAME", nullptr); }};
+  EXPECT_THAT(beast::Run(service), support::StatusIs(absl::StatusCode::kInvalidArgument));
+  service.open = [] { return absl::DataLossError("damaged"); };
+  EXPECT_THAT(beast::Run(service), support::StatusIs(absl::StatusCode::kDataLoss));
+  EXPECT_THAT(beast::Run({}), support::StatusIs(absl::StatusCode::kInvalidArgument));
+  EXPECT_FALSE(is_ready);
 }
 
 }  // namespace

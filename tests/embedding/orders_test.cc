@@ -97,18 +97,18 @@ TEST_F(OrdersTest, BadInputIsRefusedAndChangesNothing) {
            {"POST", "/customers", std::string(1'000'000, ' '), 413, "limit"},
            {"POST", "/stock/tea", R"({"count": -1, "cents": 1})", 400, "count must"},
            {"POST", "/stock/tea", R"({"count": 1, "cents": 1e99})", 400, "cents must"},
-           {"POST", "/stock/", R"({"count": 1, "cents": 1})", 400, "an id"},
+           {"POST", "/stock/", R"({"count": 1, "cents": 1})", 404, "no such route"},
+           {"POST", "/stock/a%0Ab", R"({"count": 1, "cents": 1})", 400, "id must be one line"},
            {"POST", orders, "{}", 400, "1 to 100 articles"},
            {"POST", orders, R"({"tea": "1"})", 400, "tea must"},
            {"POST", orders, R"({"tea": 6})", 409, "not enough tea"},
-           {"POST", orders, R"({"": 1})", 400, "an id"},
+           {"POST", orders, R"({"": 1})", 409, "not enough"},
            {"POST", orders, R"({"tea": 1, "wine": 1})", 409, "not enough wine"},
            {"POST", "/customers/nobody/orders", R"({"tea": 1})", 404, "no such customer"},
            {"POST", "/orders/none/shipment", "", 404, "no such order"},
-           {"GET", "/customers/*", "", 400, "an id"},
-           {"GET", "/sales?", "", 400, "the only query"},
-           {"GET", "/sales?after=%", "", 400, "an id"},
-           {"GET", "/sales?limit=5", "", 400, "the only query"},
+           {"GET", "/customers/*", "", 404, "no such customer"},
+           {"GET", "/customers/a?after=%", "", 400, "after must"},
+           {"GET", "/sales?limit=5", "", 400, "takes no query"},
            {"PUT", "/sales", "", 404, "no such route"},
            {"GET", "/a b", "", 400, "cannot read the request"},
        }) {
@@ -124,6 +124,19 @@ TEST_F(OrdersTest, ProbesMayHaveAQuery) {
   service.Start(data);
   EXPECT_TRUE(Eventually([&] { return service.Call("GET", "/readyz?verbose").status == 200; }));
   EXPECT_THAT(service.Call("GET", "/metrics?name=a").body, HasSubstr("halo_ready 1"));
+}
+
+TEST_F(OrdersTest, AWriteHasItsRequestsIdAndTheShopCountsItsMails) {
+  service.Start(data);
+  service.Deliver("tea", 1);
+  const std::string orders = "/customers/" + service.Register("ada@example.com").id() + "/orders";
+  const support::HttpRequest order = {"POST", orders, R"({"tea": 1})", {{"X-Request-Id", "r-7"}}};
+  const Answer placed = {.body = support::HttpClient(service.url).Call(order).value().body};
+  EXPECT_TRUE(Eventually(
+      [&] { return service.Call("GET", "/metrics").body.ends_with("\nshop_mails_total 1\n"); }));
+  service.process.reset();
+  const auto store = engine::Store::Open(data, {kOrders, engine::Store::MetadataLog()}).value();
+  EXPECT_EQ(store->History(kOrders, placed.id()).value().at(0).metadata.Get("request"), "r-7");
 }
 
 TEST_F(OrdersTest, BadAddressIsRefused) {
@@ -231,7 +244,7 @@ TEST_F(OrdersTest, RetryOnALaterDayGetsTheFirstOrder) {
       return Place(state, "first", "ada", {{"tea", 1}},
                    engine::ParseTimestamp("2020-01-31T23:59:59Z").value());
     };
-    const std::string request = R"(POST /customers/*/orders ada {"tea": 1})";
+    const std::string request = R"(POST /customers/ada/orders {"tea": 1})";
     ASSERT_OK(store->Execute(place, {.retry_key = "monday", .request = request}));
   }
   service.Start(data);

@@ -2,59 +2,21 @@
 
 #pragma once
 
-#include <boost/json.hpp>
-#include <engine/asio.h>
-#include <engine/base/random.h>
+#include <engine/json_api.h>
 
 #include "shop.h"
 
 namespace shop {
 
 namespace json = boost::json;
-
-struct Call {
-  engine::Store& store;
-  std::string id = {};     // It stands for the `*` of the route.
-  std::string after = {};  // The query's `after`.
-  json::object body = {};
-  engine::WriteOptions once = {};  // It has the header Idempotency-Key.
-};
-using Reply = boost::asio::awaitable<absl::StatusOr<json::object>>;
-
-inline absl::StatusOr<std::string> Id(std::string_view text) {
-  if (text.empty() || text.size() > 64 ||
-      text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != std::string_view::npos) {
-    return absl::InvalidArgumentError("an id must have 1 to 64 small letters, digits or dashes");
-  }
-  return std::string(text);
-}
-
-// These ids sort by their time, so a customer's orders do.
-inline std::string NewId() {
-  return engine::NewUuidV7(engine::SystemClock().Now(), engine::SystemRandom());
-}
-
-inline absl::StatusOr<std::string> Text(const json::object& object, const std::string& name) {
-  const json::string* text = object.contains(name) ? object.at(name).if_string() : nullptr;
-  if (text == nullptr || text->empty() || text->size() > 254 ||
-      std::ranges::any_of(*text, [](unsigned char c) { return c < ' '; })) {
-    return absl::InvalidArgumentError(name + " must be one line of text, of 1 to 254 bytes");
-  }
-  return std::string(*text);
-}
-
-inline absl::StatusOr<int> Number(const json::object& object, const std::string& name) {
-  const std::int64_t* number = object.contains(name) ? object.at(name).if_int64() : nullptr;
-  if (number == nullptr || *number < 1 || *number > 100'000) {
-    return absl::InvalidArgumentError(name + " must be a whole number from 1 to 100000");
-  }
-  return static_cast<int>(*number);
-}
+using engine::beast::Call;
+using engine::beast::NewId;
+using engine::beast::Reply;
 
 inline Reply PostCustomer(const Call& call) {
   Customer customer;
-  HALO_CO_ASSIGN_OR_RETURN(customer.name, Text(call.body, "name"));
-  HALO_CO_ASSIGN_OR_RETURN(customer.email, Text(call.body, "email"));
+  HALO_CO_ASSIGN_OR_RETURN(customer.name, call.Text("name", 254));
+  HALO_CO_ASSIGN_OR_RETURN(customer.email, call.Text("email", 254));
   if (customer.email.find('@') == std::string::npos ||
       customer.email.find(' ') != std::string::npos) {
     co_return absl::InvalidArgumentError("email must have an @ and no blank");
@@ -66,24 +28,24 @@ inline Reply PostCustomer(const Call& call) {
 
 // It also succeeds for a missing customer, so that a client can repeat it until the purge is done.
 inline Reply DeleteCustomer(const Call& call) {
-  const auto forget = [&](const engine::Reader& state) { return Forget(state, call.id); };
-  HALO_CO_RETURN_IF_ERROR((co_await engine::asio::Write(call.store, forget)).status());
+  const auto forget = [&](const engine::Reader& state) { return Forget(state, call["id"]); };
+  HALO_CO_RETURN_IF_ERROR((co_await engine::asio::Write(call.store, forget, call.once)).status());
   HALO_CO_RETURN_IF_ERROR(co_await engine::asio::Purge(call.store, kCustomers));
-  co_return json::object{{"erased", call.id}};
+  co_return json::object{{"erased", call["id"]}};
 }
 
 inline Reply PostStock(const Call& call) {
-  HALO_CO_ASSIGN_OR_RETURN(const int count, Number(call.body, "count"));
-  HALO_CO_ASSIGN_OR_RETURN(const int cents, Number(call.body, "cents"));
+  HALO_CO_ASSIGN_OR_RETURN(const int count, call.Number("count", 1, 100'000));
+  HALO_CO_ASSIGN_OR_RETURN(const int cents, call.Number("cents", 1, 100'000));
   const auto add = [&](const engine::Reader& state) {
-    return Deliver(state, call.id, count, cents);
+    return Deliver(state, call["id"], count, cents);
   };
   HALO_CO_ASSIGN_OR_RETURN(auto sum, co_await engine::asio::Execute(call.store, add, call.once));
   co_return json::object{{"count", sum}, {"cents", cents}};
 }
 
 inline Reply GetStock(const Call& call) {
-  const auto read = [&](const engine::Reader& state) { return state.Get(kStock, call.id); };
+  const auto read = [&](const engine::Reader& state) { return state.Get(kStock, call["id"]); };
   HALO_CO_ASSIGN_OR_RETURN(const Stock stock, co_await engine::asio::Read(call.store, read));
   co_return json::object{{"count", stock.count}, {"cents", stock.cents}};
 }
@@ -94,13 +56,12 @@ inline Reply PostOrder(const Call& call) {
   }
   Items items;
   for (const auto& member : call.body) {
-    HALO_CO_ASSIGN_OR_RETURN(const std::string article, Id(member.key()));
-    HALO_CO_ASSIGN_OR_RETURN(items[article], Number(call.body, article));
+    HALO_CO_ASSIGN_OR_RETURN(items[member.key()], call.Number(member.key(), 1, 100'000));
   }
   // The time is no part of `call.once`, so a retry on the next day still gets the first result.
   const engine::Timestamp now = engine::SystemClock().Now();
   const auto place = [&, id = NewId()](const engine::Reader& state) {
-    return Place(state, id, call.id, items, now);
+    return Place(state, id, call["id"], items, now);
   };
   HALO_CO_ASSIGN_OR_RETURN(auto id, co_await engine::asio::Execute(call.store, place, call.once));
   co_return json::object{{"id", id}};
@@ -109,13 +70,13 @@ inline Reply PostOrder(const Call& call) {
 // Returns the customer with a page of orders, the newest first.
 inline Reply GetCustomer(const Call& call) {
   const auto read = [&](const engine::Reader& state) -> absl::StatusOr<json::object> {
-    const Customer* customer = state.Find(kCustomers, call.id);
+    const Customer* customer = state.Find(kCustomers, call["id"]);
     if (customer == nullptr) {
       return absl::NotFoundError("there is no such customer");
     }
     json::array orders;
-    const engine::Range page = {.after = call.after, .limit = 20, .descending = true};
-    state.Scan(kByCustomer, call.id, page, [&](std::string_view id, const Order& order) {
+    const engine::Range page = {.after = call["after"], .limit = 20, .descending = true};
+    state.Scan(kByCustomer, call["id"], page, [&](std::string_view id, const Order& order) {
       orders.push_back(json::object{{"id", id},
                                     {"items", json::value_from(order.items)},
                                     {"cents", order.cents},
@@ -127,9 +88,9 @@ inline Reply GetCustomer(const Call& call) {
 }
 
 inline Reply PostShipment(const Call& call) {
-  const auto ship = [&](const engine::Reader& state) { return Ship(state, call.id); };
+  const auto ship = [&](const engine::Reader& state) { return Ship(state, call["id"]); };
   HALO_CO_RETURN_IF_ERROR((co_await engine::asio::Write(call.store, ship, call.once)).status());
-  co_return json::object{{"shipped", call.id}};
+  co_return json::object{{"shipped", call["id"]}};
 }
 
 // Returns the last 31 days that had sales. It reads the present state as well as a past one.
@@ -157,14 +118,14 @@ inline Reply GetSales(const Call& call) {
   co_return co_await engine::asio::Read(call.store, SalesByDay);
 }
 
-inline const std::map<std::string, Reply (*)(const Call&)> kRoutes = {
+inline const std::vector<engine::beast::Route> kRoutes = {
     {"POST /customers", PostCustomer},
-    {"GET /customers/*", GetCustomer},
-    {"DELETE /customers/*", DeleteCustomer},
-    {"POST /customers/*/orders", PostOrder},
-    {"POST /orders/*/shipment", PostShipment},
-    {"POST /stock/*", PostStock},
-    {"GET /stock/*", GetStock},
+    {"GET /customers/{id}?after", GetCustomer},
+    {"DELETE /customers/{id}", DeleteCustomer},
+    {"POST /customers/{id}/orders", PostOrder},
+    {"POST /orders/{id}/shipment", PostShipment},
+    {"POST /stock/{id}", PostStock},
+    {"GET /stock/{id}", GetStock},
     {"GET /sales", GetSales},
 };
 
