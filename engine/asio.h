@@ -212,6 +212,14 @@ auto ResetJob(Store& store, const std::string& name, const std::vector<Stream>& 
   return internal::Initiate<absl::Status>(std::move(start), token);
 }
 template <class Token = internal::Awaitable>
+auto RetryParked(Store& store, const std::string& name, const std::vector<Stream>& events,
+                 Token token = Token()) {
+  auto start = [&store, name, events](auto done, auto /*slot*/) {
+    store.RetryParkedAsync(name, events, std::move(done));
+  };
+  return internal::Initiate<absl::StatusOr<std::uint64_t>>(std::move(start), token);
+}
+template <class Token = internal::Awaitable>
 auto RemoveJob(Store& store, const std::string& name, const std::vector<Stream>& events,
                Token token = Token()) {
   auto start = [&store, name, events](auto done, auto /*slot*/) {

@@ -83,13 +83,11 @@ inline absl::Status ReadCall(const MetadataHeaders& headers, Call& call) {
   // The store keeps its hash for a day, so all releases must make the same text.
   call.once.request = std::string(request.method_string()) + " " + std::string(request.target()) +
                       " " + request.body();
-  Metadata::Values values;
   for (const auto& [name, header] : headers) {
     if (!request[header].empty()) {
-      values[name] = request[header];
+      call.once.metadata.Set(name, std::string(request[header]));
     }
   }
-  call.once.metadata = Metadata(std::move(values));
   return absl::OkStatus();
 }
 

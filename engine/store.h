@@ -395,6 +395,8 @@ class Store {
   // that fails stays parked, with its key's later ones. It returns how many are parked, and does
   // not wait for the job. Fails as ResetJob does.
   absl::StatusOr<std::uint64_t> RetryParked(const std::string& name, std::vector<Stream> events);
+  void RetryParkedAsync(std::string name, std::vector<Stream> events,
+                        Callback<absl::StatusOr<std::uint64_t>> done);
 
   // These five work on several streams, whose events come in the order of a MergedSubscription.
   // The lease is `NAME/A.B`, with the streams' names in the order of their numbers. The job keeps

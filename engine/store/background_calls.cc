@@ -108,6 +108,15 @@ void Store::ResetJobAsync(std::string name, std::vector<Stream> events, MergedCh
   InBackground(*core_, "ResetJob", reset, {}, std::move(done));
 }
 
+void Store::RetryParkedAsync(std::string name, std::vector<Stream> events,
+                             Callback<absl::StatusOr<std::uint64_t>> done) {
+  const auto retry = [name = std::move(name), events = std::move(events)](Store& store,
+                                                                          Duration /*left*/) {
+    return store.RetryParked(name, events);
+  };
+  InBackground(*core_, "RetryParked", retry, {}, std::move(done));
+}
+
 void Store::RemoveJobAsync(std::string name, std::vector<Stream> events,
                            Callback<absl::Status> done) {
   const auto remove = [name = std::move(name), events = std::move(events)](Store& store,

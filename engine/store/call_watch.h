@@ -17,10 +17,10 @@ namespace engine::inline libhalo {
 struct Samples;
 
 inline constexpr std::string_view kCallNames[] = {
-    "Write",     "Read",           "History",        "ReadAsOf",
-    "OpenPast",  "Next",           "Purge",          "Erase",
-    "Id",        "JobCheckpoint",  "SkipEvent",      "ResetJob",
-    "RemoveJob", "ConfirmRestore", "DropUniqueIndex"};
+    "Write",     "Read",          "History",        "ReadAsOf",
+    "OpenPast",  "Next",          "Purge",          "Erase",
+    "Id",        "JobCheckpoint", "SkipEvent",      "ResetJob",
+    "RemoveJob", "RetryParked",   "ConfirmRestore", "DropUniqueIndex"};
 
 // A name that kCallNames lacks does not compile.
 struct CallName {

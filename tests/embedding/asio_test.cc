@@ -128,6 +128,8 @@ TEST_F(AsioTest, JobsAndThePastCanBeManagedFromTheLoop) {
     EXPECT_EQ(past.Read(counts, "a").value(), 1);
     HALO_CO_ASSIGN_OR_RETURN(const std::string id, co_await asio::Id(*store));
     EXPECT_EQ(id, store->Id().value());
+    HALO_CO_ASSIGN_OR_RETURN(const auto parked, co_await asio::RetryParked(*store, mail, streams));
+    EXPECT_EQ(parked, 0U);
     HALO_CO_RETURN_IF_ERROR(co_await asio::RemoveJob(*store, mail, streams));
     co_return co_await asio::SkipEvent(*store, mail, counts, Position{1});
   };

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <iostream>
+#include <sstream>
 
 #include <boost/json/src.hpp>
 #include <engine/past.h>
@@ -11,6 +12,7 @@
 namespace shop {
 namespace {
 
+const engine::EventLog kParked(9, "parked");
 std::atomic<std::int64_t> mails = 0;
 
 std::string MetricsOfShop() {
@@ -28,30 +30,33 @@ engine::CallEnd LogFailure(const engine::CallStart& call) {
   };
 }
 
-// The outbox. A real shop would call its mail server and its warehouse here.
+// The outbox. A real shop would call its mail server and its warehouse here. Several threads run
+// it, so it prints whole lines.
 absl::Status Send(engine::Store& store, const engine::Record& event) {
+  std::ostringstream out;
   if (event.stream == kOrders.id()) {
     HALO_ASSIGN_OR_RETURN(const Order order, store.Read(kOrders, event.key));
     HALO_ASSIGN_OR_RETURN(const Customer customer, store.Read(kCustomers, order.customer));
     HALO_ASSIGN_OR_RETURN(const auto* change, engine::DecodeFlat<fb::OrderEvent>(event));
     if (!customer.email.empty()) {  // An erased customer gets no mail.
-      std::cout << "mail to " << customer.email << ": order " << event.key
-                << (PlacedOrder(*change) ? " is placed" : " is shipped") << "\n";
+      out << "mail to " << customer.email << ": order " << event.key
+          << (PlacedOrder(*change) ? " is placed" : " is shipped") << "\n";
       ++mails;
     }
   } else {
     HALO_ASSIGN_OR_RETURN(const auto* change, engine::DecodeFlat<fb::StockEvent>(event));
     if (const fb::Sold* sold = change->change_as_Sold()) {
-      std::cout << "pack " << sold->count() << " " << event.key << " for order "
-                << sold->order()->str() << "\n";
+      out << "pack " << sold->count() << " " << event.key << " for order " << sold->order()->str()
+          << "\n";
     }
   }
-  return std::cout.flush() ? absl::OkStatus() : absl::UnavailableError("the output is closed");
+  std::cout << out.str() << std::flush;
+  return std::cout ? absl::OkStatus() : absl::UnavailableError("the output is closed");
 }
 
 absl::StatusOr<std::unique_ptr<engine::Store>> OpenStore(const std::string& where) {
   std::vector<engine::Stream> streams = kStreams;
-  streams.push_back(engine::Store::MetadataLog());
+  streams.insert(streams.end(), {kParked, engine::Store::MetadataLog()});
   const engine::StoreOptions options = {.timeout = std::chrono::seconds(10), .on_call = LogFailure};
   return engine::Store::Open(where, streams, options);
 }
@@ -60,7 +65,8 @@ absl::StatusOr<std::unique_ptr<engine::Job>> StartOutbox(engine::Store& store) {
   const auto send = [&store](const engine::Record& event, engine::Term& /*term*/) {
     return Send(store, event);
   };
-  return store.RunOutbox("send", {kOrders, kStock}, send);
+  const engine::JobOptions options = {.park_after = 20, .parked = kParked, .parallel_keys = 32};
+  return store.RunOutbox("send", {kOrders, kStock}, send, options);
 }
 
 absl::Status Serve(const std::string& where, const std::string& address) {

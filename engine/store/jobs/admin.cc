@@ -138,23 +138,30 @@ absl::StatusOr<MergedCheckpoint> CommitReset(StoreCore& core, const StoredCheckp
 }
 
 absl::StatusOr<Checkpoint> Store::JobCheckpoint(const std::string& name, const Stream& events) {
-  ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, {events}));
-  return Read(CheckpointTable(), stored.KeyOf(events));
+  return core_->RunAsOneCall("JobCheckpoint", [&]() -> absl::StatusOr<Checkpoint> {
+    ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, {events}));
+    return Read(CheckpointTable(), stored.KeyOf(events));
+  });
 }
 
 absl::Status Store::SkipEvent(const std::string& name, const Stream& events, Position event) {
-  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
-  ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, {events}));
-  ASSIGN_OR_RETURN(const Checkpoint before, Read(CheckpointTable(), stored.KeyOf(events)));
-  ASSIGN_OR_RETURN(const std::vector<Record> next, Subscribe(events, before).Next());
-  return CommitSkip(*core_, stored, before, next.empty() ? nullptr : &next.front(), event).status();
+  return core_->RunAsOneCall("SkipEvent", [&]() -> absl::Status {
+    RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
+    ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, {events}));
+    ASSIGN_OR_RETURN(const Checkpoint before, Read(CheckpointTable(), stored.KeyOf(events)));
+    ASSIGN_OR_RETURN(const std::vector<Record> next, Subscribe(events, before).Next());
+    return CommitSkip(*core_, stored, before, next.empty() ? nullptr : &next.front(), event)
+        .status();
+  });
 }
 
 absl::StatusOr<std::uint64_t> Store::RetryParked(const std::string& name,
                                                  std::vector<Stream> events) {
-  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
-  ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, std::move(events)));
-  return CommitRetry(*core_, stored);
+  return core_->RunAsOneCall("RetryParked", [&]() -> absl::StatusOr<std::uint64_t> {
+    RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
+    ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, std::move(events)));
+    return CommitRetry(*core_, stored);
+  });
 }
 
 absl::Status Store::ResetJob(const std::string& name, const Stream& events, Checkpoint after) {
@@ -163,32 +170,36 @@ absl::Status Store::ResetJob(const std::string& name, const Stream& events, Chec
 
 absl::Status Store::ResetJob(const std::string& name, std::vector<Stream> events,
                              const MergedCheckpoint& after) {
-  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
-  ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, std::move(events)));
-  RETURN_IF_ERROR(Subscribe(stored.streams, after).Next().status());
-  return CommitReset(*core_, stored, after).status();
+  return core_->RunAsOneCall("ResetJob", [&]() -> absl::Status {
+    RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
+    ASSIGN_OR_RETURN(const auto stored, CheckpointOfKnownJob(*core_, name, std::move(events)));
+    RETURN_IF_ERROR(Subscribe(stored.streams, after).Next().status());
+    return CommitReset(*core_, stored, after).status();
+  });
 }
 
 absl::Status Store::RemoveJob(const std::string& name, std::vector<Stream> events) {
-  RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
-  ASSIGN_OR_RETURN(const auto stored, CheckpointOfJob(*core_, name, std::move(events)));
-  ASSIGN_OR_RETURN(const std::vector<std::string> unknown, UnknownKeysOf(*core_, stored));
-  if (unknown.size() == stored.streams.size()) {
-    return UnknownJobError(stored.lease);
-  }
-  ASSIGN_OR_RETURN(const JobList::Claim claim, CheckNotRunning(*core_, stored));
-  for (const std::string& key : stored.Keys()) {
-    RETURN_IF_ERROR(
-        core_->runtime().engine().key_value().Delete(StartMarkOf(key), core_->NewDeadline()));
-    core_->jobs().ForgetStarted(key);
-  }
-  const auto remove = [&](ViewReader& state) {
-    return state.Decide([&] { return RemoveCheckpoints(state, stored); });
-  };
-  for (WriteResult written; written.has_changes;) {
-    ASSIGN_OR_RETURN(written, CommitWrite(*core_, remove, {}));
-  }
-  return ShareJobStatus(core_->runtime().engine().key_value(), stored.lease, absl::OkStatus());
+  return core_->RunAsOneCall("RemoveJob", [&]() -> absl::Status {
+    RETURN_IF_ERROR(CheckCallAllowed(AllowedCalls::kAll));
+    ASSIGN_OR_RETURN(const auto stored, CheckpointOfJob(*core_, name, std::move(events)));
+    ASSIGN_OR_RETURN(const std::vector<std::string> unknown, UnknownKeysOf(*core_, stored));
+    if (unknown.size() == stored.streams.size()) {
+      return UnknownJobError(stored.lease);
+    }
+    ASSIGN_OR_RETURN(const JobList::Claim claim, CheckNotRunning(*core_, stored));
+    for (const std::string& key : stored.Keys()) {
+      RETURN_IF_ERROR(
+          core_->runtime().engine().key_value().Delete(StartMarkOf(key), core_->NewDeadline()));
+      core_->jobs().ForgetStarted(key);
+    }
+    const auto remove = [&](ViewReader& state) {
+      return state.Decide([&] { return RemoveCheckpoints(state, stored); });
+    };
+    for (WriteResult written; written.has_changes;) {
+      ASSIGN_OR_RETURN(written, CommitWrite(*core_, remove, {}));
+    }
+    return ShareJobStatus(core_->runtime().engine().key_value(), stored.lease, absl::OkStatus());
+  });
 }
 
 }  // namespace engine::inline libhalo

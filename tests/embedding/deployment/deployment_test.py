@@ -4,8 +4,8 @@ release-2/changes.patch lists what it changes. The test only starts and stops pr
 orchestrator does. It runs no command that changes the store.
 """
 
-import collections
 import contextlib
+import operator
 import time
 import unittest
 
@@ -201,7 +201,7 @@ class DeploymentTest(unittest.TestCase):
     def settle(self):
         """Lets the jobs finish while no client writes, and checks what each process serves."""
         self.await_reminders()
-        events = {(stream, record["position"]) for stream in ("orders", "stock")
+        events = {(stream, record["position"], record["key"]) for stream in ("orders", "stock")
                   for record in self.site.journal(stream)}
         self.wait_until(lambda: events <= set(self.site.sent()), "the outbox has sent all events")
         for shop in self.shops:
@@ -266,15 +266,18 @@ class DeploymentTest(unittest.TestCase):
         self.assertEqual(self.site.times_logged("dropped a unique index"), 1)
 
     def check_outbox(self, journal):
-        """It may repeat the events since its last checkpoint, but never leaves one out."""
-        highest, checkpoint = collections.Counter(), collections.Counter()
-        for number, (stream, position) in enumerate(self.site.sent()):
+        """It may repeat the events since its last commit, but sends each key's first in order."""
+        firsts, committed = {}, set()
+        for number, event in enumerate(self.site.sent()):
             if number in self.settled:
-                checkpoint = highest.copy()
-            self.assertGreater(position, checkpoint[stream], f"it went back in {stream}")
-            self.assertLessEqual(position, highest[stream] + 1, f"it went ahead in {stream}")
-            highest[stream] = max(highest[stream], position)
-        self.assertEqual(highest, {stream: len(journal[stream]) for stream in ("orders", "stock")})
+                committed = set(firsts)
+            self.assertNotIn(event, committed)
+            firsts.setdefault(event)
+        by_key = operator.itemgetter(0, 2)
+        self.assertEqual(sorted(firsts, key=by_key),
+                         sorted(((stream, record["position"], record["key"])
+                                 for stream in ("orders", "stock") for record in journal[stream]),
+                                key=by_key))
 
     def check_feed(self, journal):
         count = sum(len(journal[stream]) for stream in EVENT_STREAMS)

@@ -79,10 +79,10 @@ class Site:
             PRIMARY, "select to_jsonb(r) from halo_events.records r order by position", "mirror")
         return [json.loads(row) for row in rows.splitlines()]
 
-    def sent(self) -> list[tuple[str, int]]:
-        """The stream and position of each event that an outbox has sent, in the order of time."""
+    def sent(self) -> list[tuple[str, int, str]]:
+        """The stream, position and key of each event that an outbox has sent, in their order."""
         lines = [line.split() for line in whole_lines(self.folder / "shops")]
-        return [(words[1], int(words[2])) for words in lines if words[0] == "sent"]
+        return [(words[1], int(words[2]), words[3]) for words in lines if words[0] == "sent"]
 
     def times_logged(self, text: str) -> int:
         return sum(log.read_text().count(text) for log in self.logs)

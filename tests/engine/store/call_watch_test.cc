@@ -110,18 +110,22 @@ TEST_F(CallWatchTest, TheHookGetsEachAsyncCallOnceBeforeItsCallback) {
   expect("SkipEvent FAILED_PRECONDITION",
          [&](auto done) { store->SkipEventAsync("job", kAccounts, Position{9}, done); });
   expect("ResetJob OK", [&](auto done) { store->ResetJobAsync("job", kAccounts, {}, done); });
+  expect("RetryParked OK", [&](auto done) { store->RetryParkedAsync("job", {kAccounts}, done); });
   expect("RemoveJob NOT_FOUND", [&](auto done) { store->RemoveJobAsync("no", {kNotes}, done); });
   store->Stop();
   expect("Write CANCELLED ann", [&](auto done) { store->WriteAsync(Deposit, by_ann, done); });
 }
 
 TEST_F(CallWatchTest, ACallThatIsBuiltOnOthersCountsOnce) {
-  const auto read_twice = [this] {
-    EXPECT_OK(store->Read(kAccounts, "a"));
-    return store->Query(FindNothing);
-  };
-  EXPECT_FALSE(StoreInternals::CoreOf(*store).RunAsOneCall("JobCheckpoint", read_twice).ok());
-  EXPECT_THAT(TakeCalls(), ElementsAre("JobCheckpoint NOT_FOUND"));
+  ASSERT_OK(store->RunOutbox("job", kNotes, [](const Record&, Term&) { return absl::OkStatus(); })
+                .status());
+  EXPECT_OK(store->JobCheckpoint("job", kNotes).status());
+  EXPECT_FALSE(store->SkipEvent("job", kNotes, Position{9}).ok());
+  EXPECT_OK(store->RetryParked("job", {kNotes}).status());
+  EXPECT_OK(store->ResetJob("job", kNotes));
+  EXPECT_OK(store->RemoveJob("job", {kNotes}));
+  EXPECT_THAT(TakeCalls(), ElementsAre("JobCheckpoint OK", "SkipEvent FAILED_PRECONDITION",
+                                       "RetryParked OK", "ResetJob OK", "RemoveJob OK"));
 }
 
 TEST(CallHookTest, AHookThatThrowsOrCallsTheStoreBreaksNoCall) {
