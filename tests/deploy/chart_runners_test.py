@@ -78,6 +78,11 @@ class ChartRunnersTest(unittest.TestCase):
             pod = pod_spec(render(values(runner, server))[f"Deployment/{RUNNER}"])
             self.assertEqual("--insecure-http" in pod["containers"][0]["args"], is_plain)
 
+    def test_it_listens_in_the_servers_family_but_never_on_loopback(self):
+        for host, address in [("0.0.0.0", ":9090"), ("127.0.0.1", ":9090"), ("::", "[::]:9090")]:
+            pod = pod_spec(render(values(server={"host": host}))[f"Deployment/{RUNNER}"])
+            self.assertIn(f"--listen={address}", pod["containers"][0]["args"])
+
     def test_the_policies_join_the_runner_with_the_server_and_its_targets(self):
         target = {"to": [{"ipBlock": {"cidr": "192.0.2.0/24"}}]}
         objects = render(values({"egress": [target]}))
@@ -273,6 +278,30 @@ class ChartRunnerPodsTest(unittest.TestCase):
         self.serve()
         runner.wait_until_ready()
         self.await_success(runner, self.create("hello"))
+
+    def test_its_probes_answer_over_ipv6_if_the_servers_do(self):
+        self.install({"token": {}}, {"host": "::", "jwt": {"enabled": False}})
+        runner = self.pod(RUNNER)
+        runner.start()
+        wait_for("the probe over IPv4", lambda: runner.passes("startup"))
+        connect = f"exec 3<>/dev/tcp/::1/{runner.port('metrics')}"
+        self.assertEqual(runner.spawn(runner.main, ["bash", "-c", connect]).wait(), 0, runner.log())
+
+    def test_a_command_gets_no_addresses_of_services(self):
+        self.install({"token": {}}, {"jwt": {"enabled": False}})
+        self.serve()
+        runner = self.ready(self.pod(RUNNER))
+        self.await_success(runner, self.create("hello"))
+        self.assertNotIn("_SERVICE_HOST", (runner.volumes["tmp"] / "env").read_text())
+
+    def test_ssh_finds_the_pods_user_in_the_manuals_image(self):
+        self.install({"token": {}}, {"jwt": {"enabled": False}})
+        added = "".join(re.findall(r"RUN echo '(.*)' >>/etc/passwd", MANUAL))
+        for users, status in ("", 255), (added, 0):
+            self.around.files["etc/passwd"] = f"{users}\n"
+            runner = self.pod(RUNNER)
+            # With -G, ssh only prints its settings.
+            self.assertEqual(runner.spawn(runner.main, ["ssh", "-G", "localhost"]).wait(), status)
 
     def test_the_api_server_accepts_its_objects(self):
         api = ApiServer(self.machine)

@@ -102,7 +102,7 @@ class Pod(contextlib.ExitStack):
     def environment(self, container: Object) -> dict[str, str]:
         variables = {"PATH": "/programs:/usr/sbin:/usr/bin:/sbin:/bin"}
         for name, thing in self.around.objects.items():
-            if name.startswith("Service/"):
+            if name.startswith("Service/") and self.spec.get("enableServiceLinks", True):
                 prefix = thing["metadata"]["name"].upper().replace("-", "_")
                 variables[f"{prefix}_SERVICE_HOST"] = ADDRESS
                 variables[f"{prefix}_PORT"] = f"tcp://{ADDRESS}:{thing['spec']['ports'][0]['port']}"

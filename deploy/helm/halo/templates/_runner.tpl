@@ -7,6 +7,8 @@ its component. Its values have their defaults, and `url` is always set.
   {{- $scheme := eq (toString (dig "server" "tls" "enabled" false $h.file)) "true" | ternary "https" "http" -}}
   {{- $port := default $h.server.port $h.server.service.port | int -}}
   {{- $service := printf "%s://%s.%s.svc:%d" $scheme $h.names.service $h.release.namespace $port -}}
+  {{- /* Only the family follows the server, whose own host may be a loopback address. */ -}}
+  {{- $host := list $h.file.server.host ($h.file.health).host | toJson | contains "::" | ternary "[::]" "" -}}
   {{- $runners := dict -}}
   {{- range $key, $given := $h.halo.runners -}}
     {{- $values := deepCopy $defaults -}}
@@ -21,7 +23,7 @@ its component. Its values have their defaults, and `url` is always set.
     {{- $prefix := trunc (sub 62 (len $component) | int) $h.names.full | trimSuffix "-" -}}
     {{- $name := print $prefix "-" $component -}}
     {{- $_ = set $runners $component (dict "values" $values "key" $key "name" $name "service" $name
-          "component" $component "metricsPort" 9090) -}}
+          "component" $component "host" $host "metricsPort" 9090) -}}
   {{- end -}}
   {{- $_ := set $h "runners" $runners -}}
 {{- end -}}
@@ -45,7 +47,7 @@ its component. Its values have their defaults, and `url` is always set.
 {{- define "halo.runner.flags" -}}
   {{- $r := .values -}}
 kind: {{ quote $r.kind }}
-listen: ":{{ .metricsPort }}"
+listen: "{{ .host }}:{{ .metricsPort }}"
 grace-period: {{ int $r.gracePeriodSeconds }}s
 insecure-http: {{ hasPrefix "http://" $r.url }}
 {{- if or $r.token.existingSecret $r.token.audience }}

@@ -28,6 +28,8 @@ spec:
       {{- if not $r.serviceAccountName }}
       automountServiceAccountToken: false
       {{- end }}
+      {{- /* The runner would take the port of a Service such as sealed-secrets for a secret. */}}
+      enableServiceLinks: false
       {{- /* A request that is under way can take 15 s, and giving the lease up 10 s. */}}
       terminationGracePeriodSeconds: {{ add (int $r.gracePeriodSeconds) 30 }}
       {{- include "halo.pod.security" $h | nindent 6 }}
