@@ -70,6 +70,15 @@ class ChartClusterTest(ClusterCase):
                      "config.adapters, config.database.password", "200 instead of 500"):
             self.assertIn(text, notes)
 
+    def test_notes_name_the_keys_of_halos_that_lose_their_effect(self):
+        values = {"server": {"session": {"idleTimeout": "1h"}, "retention": {"audit": "800h"}},
+                  "halo": {"retention": {"audit": "90d"}}}
+        notes = self.apply(4, "lost", values)
+        self.assertIn("WARNING: Halo does not end idle sessions", notes)
+        self.assertIn("replace them: server.retention.audit.", notes)
+        self.assertNotRegex(self.apply(4, "lost", {"server": {"session": {"idleTimeout": "0"}}}),
+                            "idle sessions|replace them")
+
     def test_upgrade_waits_until_the_gateway_is_kept(self):
         for version in HELM_VERSIONS:
             namespace = f"gateway-{version}"

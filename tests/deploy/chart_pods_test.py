@@ -9,7 +9,7 @@ import yaml
 from builds import ROOT
 from chart_secrets import OPERATOR, PASSWORD, Namespace
 from chart_tools import INSTALLING, OWN_VALUES, own_values, programs, published_values, render
-from kube_load import Load, make_cluster
+from kube_load import Load, kill_experiment, make_cluster
 from kube_machine import Machine, wait_for
 from kube_pod import Pod
 
@@ -88,6 +88,20 @@ class ChartPodsTest(unittest.TestCase):
         manual = (ROOT / "docs/operate/kubernetes.md").read_text()
         server = self.start(yaml.safe_load(manual.split("```yaml")[1].split("```")[0]))
         self.assertEqual(server["halo-server"].get("http", "/api/v1/audit", OPERATOR)[0], 200)
+
+    def test_the_audit_is_signed_with_the_key_that_halos_values_name(self):
+        server = self.start(OWN_VALUES / "halos-all-parts.yaml", {
+            "halo": {"adminTokens": {"existingSecret": "operators"}},
+            "server": {
+                "auditSigning": {"keyURI": "file:///keys/signing-key", "checkpointInterval": "1s"},
+                "retention": {"devices": "1h30m", "audit": "9528h", "interval": "10m"},
+                "serviceTokens": {"maxTTL": "24h"},
+                "controller": {"policyRepo": {"forge": "github"}},
+                "extraVolumes": [{"name": "keys", "secret": {"secretName": "workload-key"}}],
+                "extraVolumeMounts": [{"name": "keys", "mountPath": "/keys"}]}})["halo-server"]
+        self.addCleanup(Load([server], kill_experiment, 1).stop)
+        wait_for("a signed head", lambda: "audit.checkpoint" in
+                 server.get("http", "/api/v1/audit", OPERATOR)[1], 60)
 
     def test_an_ingress_does_not_lead_to_the_metrics(self):
         server = self.start(OWN_VALUES / "halos-all-parts.yaml")["halo-server"]

@@ -97,6 +97,12 @@ class ChartRunnersTest(unittest.TestCase):
         self.assertEqual([one["ports"] for one in runner["ingress"]],
                          [[{"protocol": "TCP", "port": 9090}]])
 
+    def test_the_policies_take_rules_under_the_name_of_a_runner_only(self):
+        rules = {"egress": {"runner-files": [{"to": [{"ipBlock": {"cidr": "192.0.2.0/24"}}]}]}}
+        self.assertIn("192.0.2.0/24", json.dumps(render(values(networkPolicy=rules))))
+        with self.assertRaisesRegex(Refused, "networkPolicy.egress.runner-files is unknown"):
+            render({"networkPolicy": rules})
+
     def test_several_runners_keep_apart_and_are_scraped(self):
         given = values({"replicas": 2}, fullnameOverride="a" * 63, serviceMonitor={"enabled": True})
         given["halo"]["runners"] |= {"other": FROM_MANUAL | {"serviceAccountName": "own"},

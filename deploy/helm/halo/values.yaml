@@ -1,5 +1,6 @@
-# This file has only Halo's own keys. The chart also takes every key of the charts `halos` and
-# `hyperfleet-api`. Their defaults are in defaults/, because they depend on `compat`.
+# This file has only Halo's own keys. The chart also takes the keys of the charts `halos` and
+# `hyperfleet-api`, which defaults/keys.yaml lists. Their defaults are in defaults/, because they
+# depend on `compat`.
 # docs/operate/kubernetes.md is the manual. defaults/own.yaml must repeat every value of this file.
 
 # Whose names, selectors, ports and defaults apply: halos, hyperfleet, or auto to tell by the keys.

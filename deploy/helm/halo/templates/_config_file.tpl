@@ -40,9 +40,9 @@
   {{- range $key, $value := $map -}}
     {{- $here := print $path "." $key -}}
     {{- $shape := get $known $key -}}
-    {{- if not $shape -}}
-      {{- $_ := set $h "ignored" (append $h.ignored $here) -}}
-      {{- $_ = unset $map $key -}}
+    {{- if not (hasKey $known $key) -}}
+      {{- include "halo.push" (list $h "ignored" $here) -}}
+      {{- $_ := unset $map $key -}}
     {{- else if kindIs "invalid" $value -}}
       {{- $_ := unset $map $key -}}
     {{- else if and (kindIs "map" $shape) (kindIs "map" $value) -}}

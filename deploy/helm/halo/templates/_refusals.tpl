@@ -1,5 +1,20 @@
 {{/* Each of these prints one line for each thing that is wrong. */}}
 
+{{/* (list SETTINGS VALUES KNOWN_KEYS) */}}
+{{- define "halo.refusals.keys" -}}
+  {{- $known := last . -}}{{- $values := dict -}}{{- $found := dict "ignored" list -}}
+  {{- range $component, $_ := (first .).runners -}}
+    {{- $_ := set $known.networkPolicy.ingressFrom $component true -}}
+    {{- $_ = set $known.networkPolicy.egress $component true -}}
+  {{- end -}}
+  {{- /* The copy has no nulls, so a key that the user has removed passes. */ -}}
+  {{- include "halo.overlay" (list $values (index . 1 | toJson | fromJson)) -}}
+  {{- include "halo.prune" (list $found $values $known "") -}}
+  {{- range $found.ignored }}
+{{ trimPrefix "." . }} is unknown: correct its spelling, or remove it
+  {{- end }}
+{{- end -}}
+
 {{- define "halo.refusals.store" -}}
   {{- $s := .server -}}{{- $job := $s.database.migrateJob -}}{{- $external := .database.external -}}
   {{- if and (include "halo.isReplicated" $s) (not .hasDatabase) }}

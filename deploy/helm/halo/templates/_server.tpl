@@ -56,6 +56,11 @@ retention-audit: {{ toJson .audit }}
 retention-interval: {{ toJson .interval }}
 retention-retired-sinks: {{ join "," .retiredSinks | quote }}
 {{- end }}
+service-token-max-ttl: {{ toJson $s.serviceTokens.maxTTL }}
+audit-checkpoint-interval: {{ toJson $s.auditSigning.checkpointInterval }}
+{{- with .auditKeyFile }}
+audit-signing-key-file: {{ quote . }}
+{{- end }}
 {{- range $file, $source := include "halo.server.secrets" . | fromYaml }}
   {{- with $source.flag }}
 {{ . }}: /secrets/{{ $file }}

@@ -16,6 +16,8 @@ The settings in force, as JSON. Every template starts from them, and the other h
   scripts                  the files of scripts/, by name
   file, ignored            config.yaml, and the keys of `config` that it leaves out
   runners                  the runners of halo.runners, by their component
+  auditKeyFile             the file that server.auditSigning.keyURI names
+  unusable, replaced       what becomes of some keys of Halos; see halo.adoptHalos
 */}}
 {{- define "halo.settings" -}}
   {{- $given := toJson .Values | fromJson -}}
@@ -41,6 +43,7 @@ The settings in force, as JSON. Every template starts from them, and the other h
   {{- $controller := $h.server.controller -}}
   {{- $_ = set $h "hasPolicy" (not (empty $h.policy.gitSync.repo)) -}}
   {{- $_ = set $h "hasClone" (or $h.server.proposals.enabled (and $controller.enabled $controller.policyRepo.enabled)) -}}
+  {{- include "halo.adoptHalos" (list $h (.Files.Get "defaults/halos-durations.yaml" | fromYaml)) -}}
   {{- toJson $h -}}
 {{- end -}}
 

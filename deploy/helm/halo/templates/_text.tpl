@@ -80,3 +80,15 @@ env: {{- toYaml . | nindent 2 }}
   {{- end -}}
   {{- with $found -}}{{- toYaml . -}}{{- end -}}
 {{- end -}}
+
+{{/* (list MAP KEY ITEM) appends the item to the list that the map has under this key. */}}
+{{- define "halo.push" -}}
+  {{- $_ := set (first .) (index . 1) (append (get (first .) (index . 1)) (last .)) -}}
+{{- end -}}
+
+{{/* (list VALUE DURATION) is not empty if the value is that duration, however it is written. */}}
+{{- define "halo.lasts" -}}
+  {{- $text := include "halo.text" (first .) -}}
+  {{- $isDuration := regexMatch `^(0|([0-9.]+[hms])+)$` $text -}}
+  {{- if and $isDuration (eq (include "halo.seconds" $text) (include "halo.seconds" (last .))) -}}true{{- end -}}
+{{- end -}}
