@@ -9,7 +9,7 @@ import unittest
 from builds import ROOT, released_programs
 from chart_secrets import OPERATOR, Namespace
 from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, Refused, own_values, parse, pod_spec,
-                         programs, published_values, render)
+                         programs, published_values, render, yaml)
 from kube_load import Load, kill_experiment, make_cluster
 from kube_machine import ApiServer, Machine, api_server_programs, wait_for
 from kube_pod import Pod
@@ -78,19 +78,6 @@ class ChartClusterTest(ClusterCase):
         self.assertIn("replace them: server.retention.audit.", notes)
         self.assertNotRegex(self.apply(4, "lost", {"server": {"session": {"idleTimeout": "0"}}}),
                             "idle sessions|replace them")
-
-    def test_upgrade_waits_until_the_gateway_is_kept(self):
-        for version in HELM_VERSIONS:
-            namespace = f"gateway-{version}"
-            self.apply(version, namespace)
-            gateway = render()["Deployment/halo-halos-server"]
-            gateway["metadata"] = {"name": "halo-halos-proxy", "namespace": namespace}
-            self.api.create(gateway)
-            with self.assertRaisesRegex(Refused, "would delete the Deployment halo-halos-proxy"):
-                self.apply(version, namespace)
-            self.api.call("PATCH", self.api.path(gateway),
-                          {"metadata": {"annotations": {"helm.sh/resource-policy": "keep"}}})
-            self.apply(version, namespace)
 
     def creating_job(self, version, namespace, values):
         """Installs or upgrades, and returns the job that creates the store, if there is one."""
@@ -174,6 +161,74 @@ class ChartClusterTest(ClusterCase):
         for _ in range(2):
             self.apply(3, "import")
             self.assertEqual(first_container(), "import-halos")
+
+
+class ChartMoveTest(ClusterCase):
+    """Upgrades from a chart that has only the names and some defaults of Halos' chart."""
+
+    def install_halos(self, version, namespace, values):
+        """Returns the objects that Halo's chart lacks."""
+        server = render()["Deployment/halo-halos-server"]
+        plugin = {"apiVersion": "configuration.konghq.com/v1", "kind": "KongPlugin"}
+        objects = [kind | {"metadata": {"name": name, "namespace": namespace}} for kind, name in [
+            (server, "halo-halos-proxy"), (server, "halo-halos-otel"),
+            (plugin, values["kong"].get("pluginName", "halo-kong"))]]
+        defaults = {"server": {"session": {"ttl": "12h", "idleTimeout": "1h"},
+                               "saml": {"existingSecret": "", "keyKey": "tls.key"},
+                               "retention": {"audit": "0", "interval": "1h"}}}
+        chart = self.machine.folder / namespace
+        (chart / "templates").mkdir(parents=True)
+        (chart / "Chart.yaml").write_text("{apiVersion: v2, name: halos, version: 0.8.1}")
+        (chart / "values.yaml").write_text(json.dumps(defaults))
+        (chart / "templates/all.yaml").write_text(yaml.safe_dump_all(objects))
+        self.api.helm(version, namespace, "install", "--create-namespace", "halo", chart,
+                      values=(values,))
+        return objects
+
+    def move(self, version, namespace, *flags):
+        self.api.helm(version, namespace, "upgrade", "--no-hooks", "--reuse-values", *flags,
+                      "halo", CHART)
+
+    def keep(self, thing):
+        self.api.call("PATCH", self.api.path(thing),
+                      {"metadata": {"annotations": {"helm.sh/resource-policy": "keep"}}})
+
+    def test_it_waits_until_the_gateway_the_collector_and_kongs_plugin_are_kept(self):
+        for version, name in zip(HELM_VERSIONS, ({}, {"pluginName": "guard"})):
+            namespace = f"kept-{version}"
+            objects = self.install_halos(version, namespace, {"kong": {"enabled": True} | name})
+            for thing in objects:
+                message = f"would delete the {thing['kind']} {thing['metadata']['name']}:"
+                self.assertRaisesRegex(Refused, message, self.move, version, namespace)
+                self.keep(thing)
+            before = [self.api.stored(thing)["metadata"]["uid"] for thing in objects]
+            self.move(version, namespace)
+            # Helm 3 cannot roll back to objects that it has been told to keep.
+            back = {3: ["upgrade", "halo", self.machine.folder / namespace],
+                    4: ["rollback", "halo", "1"]}
+            self.api.helm(version, namespace, *back[version])
+            self.move(version, namespace)
+            self.assertEqual([self.api.stored(one)["metadata"]["uid"] for one in objects], before)
+
+    def test_a_plugin_that_is_not_the_releases_stops_nothing(self):
+        values = {"kong": {"enabled": True}}
+        self.apply(4, "foreign", values)
+        self.api.create({"apiVersion": "configuration.konghq.com/v1", "kind": "KongPlugin",
+                         "metadata": {"name": "halo-kong", "namespace": "foreign"}})
+        self.apply(4, "foreign", values)
+
+    def test_reused_values_are_obeyed_or_refused_until_they_are_turned_off(self):
+        for version in HELM_VERSIONS:
+            namespace = f"reused-{version}"
+            values = {"kong": {}, "server": {"saml": {"existingSecret": "sso"},
+                                             "retention": {"audit": "9528h"}}}
+            for thing in self.install_halos(version, namespace, values):
+                self.keep(thing)
+            self.assertRaisesRegex(Refused, "saml.existingSecret", self.move, version, namespace)
+            for flags in ["--set=server.saml.existingSecret="], []:
+                self.move(version, namespace, *flags)
+                self.assertIn("--retention-audit=9528h",
+                              json.dumps(self.get(version, namespace, "manifest")))
 
 
 class HelmUpgradeTest(ClusterCase):

@@ -25,7 +25,8 @@ ADDRESS = "10.77.0.1"
 CLONE_NEWNET = 0x40000000
 CUSTOM_KINDS = {"ServiceMonitor": "monitoring.coreos.com",
                 "PrometheusRule": "monitoring.coreos.com",
-                "PodMonitoring": "monitoring.googleapis.com"}
+                "PodMonitoring": "monitoring.googleapis.com",
+                "KongPlugin": "configuration.konghq.com"}
 
 
 def wait_for(what: str, is_done: Callable[[], object], seconds: float = 120) -> None:

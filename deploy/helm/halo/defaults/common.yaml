@@ -119,7 +119,7 @@ proxy:
   killSwitch: {enabled: false}
   policy: {source: configMap, key: gateway.compiled.json, gitSyncPath: gateway.compiled.json, snapshot: "{}"}
 otel: {enabled: false}
-kong: {enabled: false}
+kong: {enabled: false, pluginName: halo-kong}
 
 networkPolicy:
   enabled: false

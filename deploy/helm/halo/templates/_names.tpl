@@ -25,6 +25,7 @@ migrate: {{ include "halo.shorten" (print $full "-migrate") | quote }}
 installed: {{ print $full "-installed" | quote }}
 ignoresHooks: {{ print $full "-ignores-hooks" | quote }}
 proxy: {{ include "halo.shorten" (print $full "-proxy") | quote }}
+otel: {{ include "halo.shorten" (print $full "-otel") | quote }}
 postgres: {{ print $full "-postgresql" | quote }}
 postgresSecret: {{ print $full "-db-secrets" | quote }}
 {{- end -}}

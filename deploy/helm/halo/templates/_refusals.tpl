@@ -233,12 +233,24 @@ the running Postgres has no volume, and would lose its data when it gets one: se
       {{- end }}
     {{- end }}
   {{- end }}
-  {{- $kinds := dict "Deployment" "apps/v1" "Service" "v1" "ConfigMap" "v1" "NetworkPolicy" "networking.k8s.io/v1" }}
-  {{- range $kind, $version := $h.isHyperfleet | ternary (pick $kinds "Deployment") $kinds }}
-    {{- with lookup $version $kind $h.release.namespace $h.names.proxy }}
-      {{- if ne (dig "metadata" "annotations" "helm.sh/resource-policy" "" .) "keep" }}
-this chart has no gateway, so an upgrade would delete the {{ $kind }} {{ $h.names.proxy }}: annotate it with helm.sh/resource-policy=keep, or delete it
-      {{- end }}
+{{- end -}}
+
+{{/* (list SETTINGS API_VERSIONS) finds the objects of Halos' chart that an upgrade would delete. */}}
+{{- define "halo.refusals.deletions" -}}
+  {{- $h := first . -}}{{- $objects := list -}}
+  {{- $kinds := dict "Deployment" "apps/v1" "Service" "v1" "ConfigMap" "v1" "NetworkPolicy" "networking.k8s.io/v1" -}}
+  {{- range $kind, $version := $h.isHyperfleet | ternary (pick $kinds "Deployment") $kinds -}}
+    {{- $objects = append $objects (list $version $kind $h.names.proxy "gateway") -}}
+    {{- $objects = append $objects (list $version $kind $h.names.otel "collector") -}}
+  {{- end -}}
+  {{- /* A site without Halos' plugin need not have the right to read Kong's objects. */ -}}
+  {{- if and $h.kong.enabled ((last .).Has "configuration.konghq.com/v1/KongPlugin") -}}
+    {{- $objects = append $objects (list "configuration.konghq.com/v1" "KongPlugin" (toString $h.kong.pluginName) "plugin for Kong") -}}
+  {{- end -}}
+  {{- range $objects }}
+    {{- $notes := dig "metadata" "annotations" dict (lookup (first .) (index . 1) $h.release.namespace (index . 2)) }}
+    {{- if and (eq (get $notes "meta.helm.sh/release-name") $h.release.name) (ne (get $notes "helm.sh/resource-policy") "keep") }}
+this chart has no {{ last . }}, so an upgrade would delete the {{ index . 1 }} {{ index . 2 }}: annotate it with helm.sh/resource-policy=keep, or delete it
     {{- end }}
   {{- end }}
 {{- end -}}
