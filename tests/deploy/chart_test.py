@@ -129,7 +129,9 @@ class ChartTest(unittest.TestCase):
 
     def test_published_files_give_what_their_charts_gave(self):
         choosing = SCRATCH / "choosing-helm"
-        choosing.write_text('#!/bin/sh\nexec "$HELM" "$@" --set="$CHOICES"\n')
+        # Both charts probe /readyz, which is not Halo's default.
+        choosing.write_text('#!/bin/sh\nexec "$HELM" "$@" --set="$CHOICES" '
+                            '--set=halo.readinessPath=/readyz\n')
         choosing.chmod(0o755)
         for version in HELM_VERSIONS:
             for file in published_values():
