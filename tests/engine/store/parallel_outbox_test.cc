@@ -1,5 +1,7 @@
 // Outboxes that send the events of several keys at once.
 
+#include "engine/store/jobs/parallel_outbox.h"
+
 #include "engine/store/jobs/send_window.h"
 #include "tests/engine/store/job_fixture.h"
 #include "tests/engine/store/receiver.h"

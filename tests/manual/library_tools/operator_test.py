@@ -155,7 +155,8 @@ class OperatorTest(OfficeCase):
                 office.stop()
             for code, cause, *words in [
                     (2, "bookings or notes", "skip", "mail", 1),
-                    (1, "event 2 is neither parked nor waiting next", "skip", "mail", 2, "--stream=bookings"),
+                    (1, "event 2 is neither parked nor waiting next",
+                     "skip", "mail", 2, "--stream=bookings"),
                     (1, "is event 1 of bookings", "skip", "mail", 2, "--stream=notes"),
                     (1, "no place in a stream", "skip", "sweeper", 1),
                     (1, "no place in a stream", "reset", "expire", "--to=1h", "--yes"),
