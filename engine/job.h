@@ -54,6 +54,7 @@ struct ParkedEvent {
   // Parse reads the payload of a record in JobOptions::parked. It fails with kInvalidArgument.
   static absl::StatusOr<ParkedEvent> Parse(std::string_view payload);
   std::string ToString() const;
+  Position position() const { return Next(before.position()); }  // Pass it to SkipEvent.
 
   std::string job;
   std::string stream;

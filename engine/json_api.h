@@ -32,8 +32,9 @@ struct Call {
     }
     return std::string(*text);
   }
-  template <std::signed_integral Integer>
-  absl::StatusOr<Integer> Number(const std::string& name, Integer least, Integer most) const {
+  template <std::signed_integral Least, std::signed_integral Most,
+            class Integer = std::common_type_t<Least, Most>>
+  absl::StatusOr<Integer> Number(const std::string& name, Least least, Most most) const {
     const std::int64_t* number = body.contains(name) ? body.at(name).if_int64() : nullptr;
     if (number == nullptr || *number < least || *number > most) {
       return absl::InvalidArgumentError(name + " must be a whole number from " +

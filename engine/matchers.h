@@ -15,6 +15,9 @@ namespace engine::inline libhalo {
 
 // GoogleTest prints with these three. The first shows the fields of a FlatBuffer, if flatc has got
 // `--reflect-names`.
+inline void PrintTo(Timestamp time, std::ostream* out) {
+  *out << FormatTimestamp(time);
+}
 inline void PrintTo(const Change& change, std::ostream* out) {
   *out << change.stream.name() << "[" << ::testing::PrintToString(change.key) << "] ";
   if (const auto describe = change.stream.definition().describe; change.removes) {

@@ -117,6 +117,10 @@ class DueIndex : public Index<State> {
   template <class Function>
   static Stream::Definition DefineDue(const Stream& table, std::string name, Function time_of,
                                       std::optional<std::uint16_t> version) {
+    static_assert(
+        std::is_convertible_v<std::invoke_result_t<Function&, const State&>,
+                              std::optional<Timestamp>>,
+        "a due time must be a Timestamp or an optional one; a number does not tell its unit");
     const auto due_time = [time_of = std::move(time_of)](const void* state) {
       return std::optional<Timestamp>(std::invoke(time_of, *static_cast<const State*>(state)));
     };

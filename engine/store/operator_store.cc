@@ -12,6 +12,7 @@
 #include "engine/base/random.h"
 #include "engine/store/jobs/admin.h"
 #include "engine/store/jobs/job_pause.h"
+#include "engine/store/jobs/parked_events.h"
 #include "engine/store/jobs/stored_jobs.h"
 #include "engine/store/own_streams.h"
 #include "engine/store/past.h"
@@ -120,6 +121,12 @@ absl::StatusOr<StoredJob> FindJob(Engine& engine, const std::string& name) {
   return jobs.front();
 }
 
+absl::StatusOr<std::vector<Record>> ListParked(Engine& engine, const StoredJob& job) {
+  ASSIGN_OR_RETURN(const FoldedTable marks, FoldedTable::Read(engine, CheckpointTable()));
+  return ParkedEvents(EventMarks(CheckpointIn(job, job.places)).Parked(marks.reader()))
+      .ReadAfter({}, engine.journal(), OperatorDeadline());
+}
+
 absl::StatusOr<MergedCheckpoint> FindPlaceAt(Engine& engine, const StoredJob& job, Timestamp time) {
   ASSIGN_OR_RETURN(const Activity activity, ActivityOf(engine));
   if (time > activity.pulse.now + kOperatorClockSkew) {
@@ -216,7 +223,10 @@ absl::StatusOr<Record> OperatorStore::SkipEvent(const StoredJob& job, const JobP
                               next ? &*next : nullptr, event));
   ASSIGN_OR_RETURN(const std::optional<Record> skipped,
                    NextEventIn(journal, {place.stream, before, event}));
-  return skipped.value_or(Record());
+  if (!skipped) {
+    return absl::DataLossError("the skipped event lies beyond the end of its stream");
+  }
+  return *skipped;
 }
 
 absl::StatusOr<std::uint64_t> OperatorStore::RetryParked(const StoredJob& job) {

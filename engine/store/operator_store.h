@@ -25,7 +25,6 @@ struct JobPlace {
   StreamSpec stream;
   Checkpoint after;
   Position end;
-  std::uint64_t parked = 0;
 };
 
 struct StoredJob {
@@ -34,6 +33,7 @@ struct StoredJob {
   std::string lease;
   std::vector<JobPlace> places = {};          // Only a subscriber or an outbox has any.
   std::vector<std::string> pause_names = {};  // As engine/store/jobs/job_pause.h has them.
+  std::uint64_t parked = 0;
   bool is_paused = false;
   bool is_led = false;
   std::string leader = {};  // HOST:PID, if a heartbeat tells it.
@@ -59,6 +59,8 @@ absl::StatusOr<std::vector<StoredJob>> ListJobs(Engine& engine);
 // `name` is a job's lease, or the part before its last slash if only one job has that. Fails with
 // kNotFound, or with kInvalidArgument if several have it.
 absl::StatusOr<StoredJob> FindJob(Engine& engine, const std::string& name);
+// Returns the first page of the job's parked events, in their order.
+absl::StatusOr<std::vector<Record>> ListParked(Engine& engine, const StoredJob& job);
 // Returns the checkpoint after the job's last events up to `time`. Fails with kInvalidArgument for
 // a time in the future.
 absl::StatusOr<MergedCheckpoint> FindPlaceAt(Engine& engine, const StoredJob& job, Timestamp time);

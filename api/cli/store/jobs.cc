@@ -34,18 +34,16 @@ JsonObject JsonOfJob(const engine::StoredJob& job) {
     row["leader"] = job.leader.empty() ? "a process" : job.leader;
   }
   std::uint64_t lag = 0;
-  std::uint64_t parked = 0;
   JsonArray streams;
   for (const engine::JobPlace& place : job.places) {
     lag += Raw(place.end) - std::min(Raw(place.end), Raw(place.after.position()));
-    parked += place.parked;
     streams.push_back(JsonObject{{"stream", place.stream.name},
                                  {"position", Raw(place.after.position())},
                                  {"head", Raw(place.end)}});
   }
   if (!streams.empty()) {
     row["lag"] = lag;
-    row["parked"] = parked;
+    row["parked"] = job.parked;
     row["streams"] = std::move(streams);
   }
   if (!job.last_error.ok()) {
@@ -99,8 +97,9 @@ absl::StatusOr<engine::StoredJob> FindJobWithPlaces(engine::Engine& store,
                                                     const std::string& name) {
   ASSIGN_OR_RETURN(engine::StoredJob job, engine::FindJob(store, name));
   if (job.places.empty()) {
-    return absl::FailedPreconditionError("the job " + job.lease +
-                                         " has no place in a stream of events that could be moved");
+    return absl::FailedPreconditionError(
+        "the job " + job.lease +
+        " has no place in a stream; only a subscriber or an outbox has one");
   }
   return job;
 }
@@ -115,6 +114,19 @@ absl::StatusOr<engine::JobPlace> ChooseJobPlace(const engine::StoredJob& job,
     names += (names.empty() ? "" : " or ") + place.stream.name;
   }
   return absl::InvalidArgumentError("for the job " + job.lease + ", --stream must be " + names);
+}
+
+JsonObject JsonOfJobEvent(const engine::StoredJob& job, const engine::Record& event) {
+  const auto stream_of = [](const engine::JobPlace& place) { return place.stream.id; };
+  JsonObject row{{"stream", std::ranges::find(job.places, event.stream, stream_of)->stream.name},
+                 {"position", Raw(event.position)},
+                 {"at", engine::FormatTimestamp(event.at)}};
+  if (!engine::IsUtf8(event.key)) {
+    row["keyHex"] = engine::ToHex(event.key);
+  } else if (!event.key.empty()) {
+    row["key"] = event.key;
+  }
+  return row;
 }
 
 void PrintSkippedEvent(const JsonValue& result, std::ostream& out) {
@@ -132,17 +144,34 @@ absl::Status JobsSkip(const JobFlags& flags, Format format, std::ostream& out) {
   ASSIGN_OR_RETURN(auto store, engine::OperatorStore::Open(opened));
   ASSIGN_OR_RETURN(const engine::Record event,
                    store.SkipEvent(job, place, engine::Position{flags.position}));
-  JsonObject result{{"job", job.lease},
-                    {"stream", place.stream.name},
-                    {"position", Raw(event.position)},
-                    {"at", engine::FormatTimestamp(event.at)},
-                    {"paused", job.is_paused}};
-  if (!engine::IsUtf8(event.key)) {
-    result["keyHex"] = engine::ToHex(event.key);
-  } else if (!event.key.empty()) {
-    result["key"] = event.key;
-  }
+  JsonObject result = JsonOfJobEvent(job, event);
+  result["job"] = job.lease;
+  result["paused"] = job.is_paused;
   return PrintResult(JsonValue(std::move(result)), format, out, PrintSkippedEvent);
+}
+
+void PrintParkedEvents(const JsonValue& result, std::ostream& out) {
+  const auto& events = ListAt(result, "events");
+  PrintList(events,
+            {{"STREAM", "stream"}, {"POSITION", "position"}, {"WRITTEN", "at"}, {"KEY", "key"}},
+            "no parked events", out);
+  if (NumberAt(result, "parked") > static_cast<double>(events.size())) {
+    out << Cell(result, "parked") << " events are parked in all\n";
+  }
+}
+
+absl::Status JobsParked(const JobFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const auto store, OpenProgramStore(flags.store));
+  ASSIGN_OR_RETURN(const engine::StoredJob job, FindJobWithPlaces(*store, flags.job));
+  ASSIGN_OR_RETURN(const std::vector<engine::Record> parked, engine::ListParked(*store, job));
+  JsonArray events;
+  for (const engine::Record& event : parked) {
+    events.push_back(JsonOfJobEvent(job, event));
+  }
+  return PrintResult(
+      JsonValue(
+          JsonObject{{"job", job.lease}, {"parked", job.parked}, {"events", std::move(events)}}),
+      format, out, PrintParkedEvents);
 }
 
 void PrintRetryOfParked(const JsonValue& result, std::ostream& out) {
@@ -235,6 +264,7 @@ void AddJobCommands(Command& halo) {
       add(JobsSkip, "skip", "make a job give up its next event, or a parked one", "mail 42");
   skip.Add("POSITION", &flags.position, "that event; any other is refused", {.required = true});
   skip.Add("--stream", &flags.stream, "its stream, if the job follows several");
+  add(JobsParked, "parked", "list the first 1,000 events that a job has parked", "mail");
   add(JobsRetryParked, "retry-parked", "let a job try its parked events again, in order", "mail");
   Command& reset = add(JobsReset, "reset", "let a job go on with the first event after a time",
                        "mail --to 2026-11-30T09:00:00Z");

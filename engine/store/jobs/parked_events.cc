@@ -1,7 +1,5 @@
 #include "engine/store/jobs/parked_events.h"
 
-#include <map>
-
 #include "engine/backend/journal.h"
 #include "engine/backend/stream_walk.h"
 
@@ -13,15 +11,20 @@ constexpr std::uint64_t kLongestGapOfParked = 32;
 
 }  // namespace
 
+ParkedEvents::ParkedEvents(std::vector<ParkedRow> rows) : rows_(std::move(rows)) {
+  for (const ParkedRow& row : rows_) {
+    last_[row.stream] = Next(row.before.position());
+  }
+}
+
 absl::StatusOr<std::vector<Record>> ParkedEvents::ReadAfter(const MergedCheckpoint& after,
-                                                            StoreCore& core, const View& view) {
+                                                            Journal& journal, Deadline deadline) {
   const auto is_passed = [&after](const ParkedRow& row) {
     return row.before.position() < after.Of(row.stream).position();
   };
   while (next_ < rows_.size() && is_passed(rows_[next_])) {
     ++next_;
   }
-  const Deadline deadline = core.NewDeadline();
   std::map<StreamId, StreamWalk> walks;
   std::vector<Record> page;
   std::size_t bytes = 0;
@@ -32,10 +35,9 @@ absl::StatusOr<std::vector<Record>> ParkedEvents::ReadAfter(const MergedCheckpoi
         Raw(before) > Raw(walk->second.cursor().position) + kLongestGapOfParked) {
       const WalkOptions from_there = {.stream = row.stream,
                                       .after = {before, row.before.digest()},
-                                      .last = {view.Find(row.stream)->position},
+                                      .last = {last_.at(row.stream)},
                                       .first_page_rows = 1};
-      walk = walks.insert_or_assign(row.stream, StreamWalk(core.runtime().journal(), from_there))
-                 .first;
+      walk = walks.insert_or_assign(row.stream, StreamWalk(journal, from_there)).first;
     }
     const Record* event = nullptr;
     do {
@@ -50,7 +52,6 @@ absl::StatusOr<std::vector<Record>> ParkedEvents::ReadAfter(const MergedCheckpoi
       break;
     }
   }
-  RETURN_IF_ERROR(core.AddMetadata(view, page, deadline));
   return page;
 }
 

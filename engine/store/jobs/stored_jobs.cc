@@ -121,8 +121,8 @@ class JobFinder {
       keys.push_back(key);
       places.push_back({*std::ranges::find(catalogue, stream, &StreamSpec::id),
                         state == nullptr ? Checkpoint() : *static_cast<const Checkpoint*>(state),
-                        std::ranges::find(tails_, stream, &StreamTail::stream)->position,
-                        CountParked(view_, key)});
+                        std::ranges::find(tails_, stream, &StreamTail::stream)->position});
+      job.parked += CountParked(view_, key);
     }
     if (is_subscriber) {
       job.pause_names = std::move(keys);

@@ -52,13 +52,16 @@ absl::StatusOr<std::vector<Record>> UnhandledEvents::ReadNext(StoreCore& core, c
   if (std::ranges::any_of(stored.streams, has_more)) {
     RETURN_IF_ERROR(AwaitReplication(core, view));
   }
+  const Deadline deadline = core.NewDeadline();
   if (!before_.is_retry) {
-    return ReadPage(core, view, stored.streams, after, core.NewDeadline());
+    return ReadPage(core, view, stored.streams, after, deadline);
   }
   if (!parked_) {
     parked_.emplace(EventMarks(stored).Parked(ViewReader(core.declared(), view)));
   }
-  return parked_->ReadAfter(after, core, view);
+  ASSIGN_OR_RETURN(auto page, parked_->ReadAfter(after, core.runtime().journal(), deadline));
+  RETURN_IF_ERROR(core.AddMetadata(view, page, deadline));
+  return page;
 }
 
 }  // namespace engine::inline libhalo

@@ -153,6 +153,7 @@ TEST_F(FailingJobTest, AJobParksAnEventAfterItsLastFailureAndGoesOn) {
   ASSERT_OK_AND_ASSIGN(const ParkedEvent parked, ParkedEvent::Parse(records[0].payload.view()));
   EXPECT_THAT((std::vector{parked.job, parked.stream, parked.error}),
               ElementsAre("hook", "notes", "INTERNAL"));
+  EXPECT_EQ(parked.position(), Position{2});
   EXPECT_THAT(NumbersIn(parking->Subscribe(kNotes, parked.before).Next()), ElementsAre(2, 3));
   EXPECT_EQ(ParkedEvent::Parse(records[1].payload.view())->job, "hook2");
   EXPECT_THAT(ParkedEvent::Parse("hook\nnotes"), StatusIs(StatusCode::kInvalidArgument));

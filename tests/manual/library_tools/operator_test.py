@@ -132,6 +132,9 @@ class OperatorTest(OfficeCase):
             until(lambda: jobs(store).get(MAIL, {}).get("parked") == 3, "the key is parked")
             until(lambda: office.show()["sent"] == "b1", "the other key goes on")
             self.assertRegex(halo(store, "jobs"), "LAG +PARKED")
+            self.assertEqual([line.split()[:2] + line.split()[-1:]
+                              for line in halo(store, "jobs", "parked", "mail").splitlines()[1:]],
+                             [["bookings", position, "a"] for position in "124"])
             if not isinstance(store, Database):
                 office.stop()
             self.assertRegex(halo(store, "jobs", "skip", "mail", "1", "--stream=bookings"),
