@@ -88,6 +88,9 @@ export async function AProposalDropsNoChangeOfItsForm() {
   const tab = await open(company(), 'admin', 'toggles/web-search');
   await tab.press('Propose a change…');
   await tab.fill('Reason', 'It is here to stay.');
+  await tab.fill('Percent', '');
+  await tab.press('Propose the change');
+  await tab.has('[name=percent]:focus:invalid');
   await tab.fill('Percent', '50');
   await tab.fill('Expires', '');
   await tab.press('Propose the change');

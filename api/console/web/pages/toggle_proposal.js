@@ -56,6 +56,7 @@ function fields({ rules, expires, default: isOn }, values) {
             max: 100,
             step: 'any',
             value: rule.percent,
+            required: rule.percent !== undefined,
           }),
         ),
         LISTS.map((name) =>
