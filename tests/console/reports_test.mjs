@@ -8,8 +8,9 @@ import { runAdapter } from './runner.mjs';
 import { Server } from './server.mjs';
 import { picture } from './teams.mjs';
 
-const SCRIPT = `[ "$HALO_ACTION" = delete ] && exit
-case $input in
+const SCRIPT = `case $HALO_ACTION$input in
+  delete*'"size":"locked"'*) echo 'The disk is locked.' >&2; exit 1 ;;
+  delete*) exit ;;
   *'"size":"large"'*) seq -f 'step %g' 40 >&2; echo 'The quota is used up. ${MARKUP}' >&2; exit 1 ;;
   *'"size":"medium"'*) seq -f 'step %g' 3 >&2; echo 'The disk is being made.' >&2; exit 75 ;;
 esac
@@ -43,5 +44,18 @@ export async function APageFollowsAScriptFromFailureToTeardown() {
   await (await tab.go('resources?kind=Database')).sees('orders', 'tbody');
   await server.call(href, undefined, undefined, 'DELETE');
   await tab.loses('orders', 'tbody');
+
+  const locked = await server.call('/api/hyperfleet/v1/databases', {
+    kind,
+    name: 'archive',
+    spec: { size: 'locked' },
+  });
+  await runner.reported(locked);
+  await server.call(locked.href, undefined, undefined, 'DELETE');
+  await tab.sees('Deletion failed in postgres', 'tbody');
+  await tab.assertLooksRight('failed-deletion');
+  await tab.go(`resources/${locked.id}`);
+  await tab.sees(/Deletion failed in postgres\..*The disk is locked/s, '.head');
+  await (await tab.go('')).sees('The deletion of archive failed in postgres.');
   await runner.stop();
 }

@@ -38,9 +38,10 @@ export const failedResources = ({ all, failed: { items, matched }, owners }) => 
     const resource = resourceOf(item);
     const name = fullName({ ...resource, name: pathOf(resource, owners) });
     const wait = item.waitsFor.find((one) => one.state === 'failed');
+    const what = resource.deleted_time ? `The deletion of ${name}` : name;
     return task(
       'bad',
-      [`${name} failed in ${wait?.adapter}. `, quote(lastLine(wait?.message))],
+      [`${what} failed in ${wait?.adapter}. `, quote(lastLine(wait?.message))],
       link(href('resources', resource.id), 'Open resource'),
       wait?.failedAt,
     );

@@ -48,8 +48,10 @@ export function standing({ resource, waits }, isPast = false) {
   const [state, word] = resourceState(resource, waits, isPast);
   if (isPaused(resource)) return status(state, `${word}. No runner starts a script for it.`);
   const failed = waits.find((wait) => wait.state === 'failed');
-  if (failed)
-    return status(state, `Failed in ${failed.adapter}. `, quote(lastLine(failed.message)));
+  if (failed) {
+    const what = resource.deleted_time ? word : `Failed in ${failed.adapter}`;
+    return status(state, `${what}. `, quote(lastLine(failed.message)));
+  }
   const adapters = some(waits.map(({ adapter }) => adapter));
   const notYet = waits.find((wait) => wait.notYet);
   if (notYet) {

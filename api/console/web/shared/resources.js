@@ -73,7 +73,9 @@ export const deletionTime = (resource) => time(resource.delete_after, dateAndClo
 export function resourceState(resource, waits, isPast = false) {
   const reconciled = conditionOf(resource, 'Reconciled');
   if (isPaused(resource)) return ['off', 'Paused'];
-  if (waits.some(({ state }) => state === 'failed')) return ['bad', 'Failed'];
+  const failed = waits.find(({ state }) => state === 'failed');
+  if (failed && resource.deleted_time) return ['bad', `Deletion failed in ${failed.adapter}`];
+  if (failed) return ['bad', 'Failed'];
   if (resource.deleted_time) return ['off', 'Deleting'];
   if (!waits.length) return ['ok', reconciled?.status === 'True' ? 'Reconciled' : 'Active'];
   const waited = age(reconciled?.last_transition_time ?? resource.updated_time);
