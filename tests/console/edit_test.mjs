@@ -106,7 +106,7 @@ export async function AResourceIsEditedAndForceDeleted() {
   await forceDelete(server, tab, href);
 }
 
-export async function ATypedSpecOutlastsEscapeBackAndTheSession() {
+export async function ATypedSpecOutlastsEscapeBackTheSessionAndALostAnswer() {
   const server = await new Server('--memory').start();
   const { id, href } = await server.call(CLUSTERS, { kind: 'Cluster', name: 'prod', spec: {} });
   const tab = await open(server, undefined, 'kinds');
@@ -126,4 +126,21 @@ export async function ATypedSpecOutlastsEscapeBackAndTheSession() {
   await tab.sees('Confirm again', '#mistake');
   await tab.answer({}, 'Save');
   assert.deepEqual((await server.call(href)).spec, { size: 7 });
+
+  tab.expected = /401|ERR_FAILED/;
+  await tab.press('Edit…');
+  await tab.fill('Spec', '{"size": 8}');
+  await tab.fill('Reason', 'It is busier.');
+  let isLost = false;
+  await tab.page.route(`**/resources/${id}`, async (route) => {
+    if (isLost || route.request().method() !== 'PATCH') return route.continue();
+    isLost = true;
+    await route.fetch();
+    return route.abort();
+  });
+  await tab.press('Save');
+  await tab.sees('The server did not answer.', '#mistake');
+  await tab.answer({}, 'Save');
+  const { spec, generation } = await server.call(href);
+  assert.deepEqual([spec, generation], [{ size: 8 }, 3]);
 }

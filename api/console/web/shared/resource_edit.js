@@ -116,6 +116,8 @@ class Editor {
   meanwhile;
   /** It stays until the user types again. @type {Merge | undefined} */
   merge;
+  /** The same save gets the same idempotency key, because its first answer may have been lost. */
+  lastSave = { request: '', key: '' };
 
   /** @param {Awaited<ReturnType<typeof readVersion>>} base */
   constructor(base) {
@@ -143,7 +145,15 @@ class Editor {
   async save(reason) {
     const { resource, tag } = this.base;
     const patch = patchOf(resource, this.draft);
-    const headers = { 'X-Halo-Reason': encodeURIComponent(reason) };
+    const request = tag + patch;
+    if (request !== this.lastSave.request) {
+      // `randomUUID` is missing on a page without TLS.
+      this.lastSave = { request, key: crypto.getRandomValues(new Uint32Array(4)).join('-') };
+    }
+    const headers = {
+      'X-Halo-Reason': encodeURIComponent(reason),
+      'Idempotency-Key': this.lastSave.key,
+    };
     try {
       await send('PATCH', RESOURCE, { id: resource.id, seen: tag }, patch, headers);
     } catch (error) {
