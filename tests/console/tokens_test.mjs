@@ -8,11 +8,11 @@ import { Server, bearer } from './server.mjs';
 import { picture } from './teams.mjs';
 
 export async function ATokenIsShownOnceAndRevokedWithAReason() {
-  const tab = await open(new Server('--memory').start(), null, 'tokens', {
+  const tab = await open(new Server('--memory').start(), null, 'features', {
     permissions: ['clipboard-read', 'clipboard-write'],
   });
   const { server, page } = tab;
-  await tab.sees('There is no service token.');
+  await (await tab.go('tokens')).sees('There is no service token.');
   tab.expected = /400|401/;
   await tab.press('Create token…');
   await tab.fill('Name', 'dns-adapter');
@@ -26,6 +26,12 @@ export async function ATokenIsShownOnceAndRevokedWithAReason() {
   await tab.sees('It is not shown again.', 'dialog');
   await tab.loses('Create a service token', 'dialog');
   await tab.assertAccessible();
+  for (const leave of [() => tab.keys('Escape'), () => page.evaluate(() => history.back())]) {
+    await leave();
+    await tab.sees('Have you stored the token?', 'dialog');
+    await picture(tab, 'token-leaving');
+    await tab.press('Not yet');
+  }
   await tab.press('Copy');
   await tab.sees('The text is in the clipboard.', '.toast');
   const token = await page.evaluate(() => navigator.clipboard.readText());

@@ -93,6 +93,8 @@ interface Question {
   danger?: boolean;
   /** Says whether the dialog holds work that was not typed into it, such as an earlier step's. */
   isUnsaved?(): boolean;
+  /** The words with which it then asks before it closes, if that work is not typed text. */
+  leaving?: { question: string; discard: string; keep: string };
   /** Says what has changed after `run` got a 412. Without it, the server's words are shown. */
   changed?(): Promise<Child>;
   run?(values: Record<string, string>): Promise<unknown>;

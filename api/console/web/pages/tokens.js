@@ -47,6 +47,8 @@ const showOnce = ({ token, serviceToken }) =>
     ],
     fields: () => copyable(token),
     cancel: 'Done',
+    isUnsaved: () => true,
+    leaving: { question: 'Have you stored the token?', discard: 'Yes, close', keep: 'Not yet' },
   });
 
 /** @param {Api['KindSummary'][]} kinds */

@@ -16,6 +16,8 @@ import { toastFailure } from './toast.js';
 /** The name that confirms an action is not worth keeping, and neither is a search or a tick. */
 const TEXT = 'textarea, input:not([name=typed], [type=search], [type=checkbox], [type=radio])';
 
+const LEAVING = { question: 'Discard what you typed?', discard: 'Discard', keep: 'Keep editing' };
+
 /** @param {Question} question @param {Record<string, string>} values @returns {Problem | null} */
 function check({ reason, typed }, values) {
   if (reason && !values.reason) {
@@ -158,6 +160,7 @@ class Dialog {
   }
 
   discardButtons() {
+    const words = this.question.leaving ?? LEAVING;
     const discard = () => {
       this.close();
       this.leave?.();
@@ -165,13 +168,9 @@ class Dialog {
     return h(
       'div.acts.discard',
       { key: 'discard' },
-      h('b', { role: 'alert' }, 'Discard what you typed?'),
-      h('button.btn.bad', { type: 'button', onclick: discard }, 'Discard'),
-      h(
-        'button.btn.go',
-        { type: 'button', onclick: () => this.askToDiscard(null) },
-        'Keep editing',
-      ),
+      h('b', { role: 'alert' }, words.question),
+      h('button.btn.bad', { type: 'button', onclick: discard }, words.discard),
+      h('button.btn.go', { type: 'button', onclick: () => this.askToDiscard(null) }, words.keep),
     );
   }
 
