@@ -105,4 +105,22 @@ export async function ADialogChangesOnlyTheDefinitionThatItShowed() {
   }
   await tab.press('Delete…');
   await assertRefused('Delete the kind', 6);
+
+  await tab.page.reload();
+  await tab.press('Edit…');
+  const mine = JSON.parse(await tab.page.getByLabel('Definition').inputValue());
+  await tab.fill('Definition', JSON.stringify({ ...mine, name_min_len: 9, name_max_len: 20 }));
+  const theirs = { ...queue, name_min_len: 7, required_adapters: ['broker'] };
+  await server.call('kinds/Queue', theirs, bearer(TOKEN), 'PUT');
+  await tab.press('Preview');
+  await tab.sees(/Changed meanwhile.*name_min_len 6 → 7.*both changed \S*name_min_len/, 'dialog');
+  await tab.assertLooksRight('kinds-merge');
+  await tab.page.getByLabel('Keep mine').check();
+  await tab.press('Preview');
+  await tab.answer({ Reason: 'Names are too short.' }, 'Save');
+  const saved = await server.call('kinds/Queue');
+  assert.deepEqual(
+    [saved.name_min_len, saved.name_max_len, saved.required_adapters],
+    [9, 20, ['broker']],
+  );
 }

@@ -140,6 +140,10 @@ interface Resource {
   delete_refusal?: string;
   status?: { conditions?: Condition[] };
 }
+/** The parts of a resource that users edit, or the definition of a kind. */
+type Compared = Pick<Resource, 'spec' | 'labels' | 'references' | 'secrets'> & {
+  definition?: object;
+};
 /** Reads the resource API, in the present or at one earlier point. */
 type Reader = <Body>(path: string, params?: Params) => Promise<Body>;
 /** The owners of some resources, and their owners in turn, by id. */

@@ -1,14 +1,15 @@
 // An admin creates, edits, adopts and deletes kinds. A dry run comes before each change.
 
 import { href } from '../lib/address.js';
-import { send } from '../lib/api.js';
+import { send, statusOf } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { count, fullName } from '../lib/format.js';
 import { may } from '../lib/state.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
-import { field, note } from '../ui/parts.js';
+import { note } from '../ui/parts.js';
 import { toast } from '../ui/toast.js';
+import { KindEditor } from './kind_editor.js';
 import { KIND, definitionText } from './kinds.js';
 import { parseObject, refuseRounded } from './resource_edit.js';
 
@@ -19,11 +20,6 @@ const EXAMPLE = {
   required_adapters: [],
   schema: { type: 'object', properties: { size: { type: 'integer', minimum: 1 } } },
 };
-
-/**
- * The text is sent as typed. `base` is the version that it replaces.
- * @typedef {{text: string, base?: Api['KindDefinition']}} Draft
- */
 
 /** @param {string} reason */
 const reasonHeader = (reason) => ({ 'X-Halo-Reason': encodeURIComponent(reason) });
@@ -53,7 +49,7 @@ function effectsOf({ result, skippedRules, refused, effects = [], warnings = [] 
   ];
 }
 
-/** @param {Draft} draft */
+/** @param {KindEditor} draft */
 async function previewOf({ text, base }) {
   const { kind } = parseObject(text, 'definition');
   if (typeof kind !== 'string' || /^\.*$/.test(kind))
@@ -68,7 +64,7 @@ async function previewOf({ text, base }) {
   return preview;
 }
 
-/** @param {Draft} draft */
+/** @param {KindEditor} draft */
 async function askSave(draft) {
   const preview = await previewOf(draft);
   const { kind, result, skippedRules, refused } = preview;
@@ -95,7 +91,7 @@ async function askSave(draft) {
     reason: WHO_SEES_IT,
     cancel: 'Cancel',
     confirm: skips ? `${verb} without these rules` : verb,
-    isUnsaved: () => !draft.base || draft.text !== definitionText(draft.base),
+    isUnsaved: draft.isEdited,
     async run({ reason }) {
       const confirm = preview.effects?.map(({ type }) => type).join(',');
       const params = { kind, confirm, adopt: String(adopts), skipUnsupported: String(skips) };
@@ -112,24 +108,18 @@ async function askSave(draft) {
   });
 }
 
-/** @param {Draft} draft @param {boolean} wasTyped */
-function askEdit({ text, base }, wasTyped = false) {
-  const editor = { name: 'text', spellcheck: 'false', autocapitalize: 'off', value: text };
+/** @param {KindEditor} draft @param {boolean} wasTyped */
+function askEdit(draft, wasTyped = false) {
   ask({
-    title: base ? `Edit the kind ${base.kind}` : 'Create a kind',
-    fields: () =>
-      h(
-        'div.editor',
-        field(
-          'Definition',
-          h('textarea.definition', editor),
-          'JSON; halo kinds apply also takes YAML and CRDs',
-        ),
-      ),
+    title: draft.base ? `Edit the kind ${draft.base.kind}` : 'Create a kind',
+    fields: (_, draw) => draft.view(draw),
     cancel: 'Cancel',
     confirm: 'Preview',
     isUnsaved: () => wasTyped,
-    run: (values) => askSave({ text: values.text, base }),
+    run: () =>
+      askSave(draft).catch(async (error) => {
+        throw statusOf(error) === 412 && draft.base ? await draft.moveToNewest(draft.base) : error;
+      }),
   });
 }
 
@@ -161,14 +151,14 @@ async function askDelete(definition) {
   });
 }
 
-/** @param {Api['KindDefinition']} base @returns {Draft} */
+/** @param {Api['KindDefinition']} base @returns {KindEditor} */
 function draftOf(base) {
   refuseRounded(base, 'schema', 'halo kinds apply');
-  return { text: definitionText(base), base };
+  return new KindEditor(definitionText(base), base);
 }
 
 export const createButton = () =>
-  may('admin') && action('Create kind…', () => askEdit({ text: definitionText(EXAMPLE) }));
+  may('admin') && action('Create kind…', () => askEdit(new KindEditor(definitionText(EXAMPLE))));
 
 /** @param {Api['KindDefinition']} definition */
 export const kindButtons = (definition) =>

@@ -1,4 +1,4 @@
-// Shows how two states of a resource differ.
+// Shows how two states of a resource, or two definitions of a kind, differ.
 
 import { h } from '../lib/dom.js';
 import { count } from '../lib/format.js';
@@ -20,16 +20,16 @@ function leaves(value, mask, path) {
   });
 }
 
-/** @param {Resource} resource */
+/** @param {Compared} resource */
 const leavesOf = (resource) =>
   new Map(
-    /** @type {const} */ (['spec', 'labels', 'references']).flatMap((name) => {
+    /** @type {const} */ (['spec', 'labels', 'references', 'definition']).flatMap((name) => {
       const mask = name === 'references' ? null : maskOf(resource, name);
       return membersOf(resource[name]).length ? leaves(resource[name], mask, name) : [];
     }),
   );
 
-/** @param {Resource} older @param {Resource} newer */
+/** @param {Compared} older @param {Compared} newer */
 export function changedPaths(older, newer) {
   const [from, to] = [older, newer].map(leavesOf);
   return [...new Set([...to.keys(), ...from.keys()])]
@@ -55,7 +55,7 @@ function difference({ path, from, to }, isDraft) {
   );
 }
 
-/** @param {Resource} older @param {Resource} newer */
+/** @param {Compared} older @param {Compared} newer */
 export function differences(older, newer, most = 20) {
   const paths = changedPaths(older, newer);
   return [

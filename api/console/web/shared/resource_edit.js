@@ -12,7 +12,7 @@ import { Merge } from './resource_merge.js';
 import { RESOURCE, WHO_SEES_IT, bodyOf, isObject, parseExactly } from './resources.js';
 import { mayEdit } from './tenants.js';
 
-const CHANGES_SHOWN = 200;
+export const CHANGES_SHOWN = 200;
 export const LABELS_HINT = 'One key=value on each line';
 /** The attributes of a field for text that is not prose. */
 export const CODE = { spellcheck: 'false', autocapitalize: 'off' };
@@ -35,7 +35,7 @@ export function refuseRounded(value, what, command) {
   throw new Error(`This browser would round a number of the ${what}. Update it, or use ${command}`);
 }
 
-/** @param {Resource} resource @returns {Draft} */
+/** @param {Compared} resource @returns {Draft} */
 function draftOf({ spec = {}, labels = {} }) {
   refuseRounded(spec, 'spec', 'halo apply');
   const lines = Object.entries(labels).map((pair) => pair.join('='));
@@ -135,9 +135,7 @@ class Editor {
     Object.assign(this, { merge, base: newest });
     return new Error(
       `Nothing was saved, because ${theirs.updated_by} changed ${theirs.name} meanwhile. ` +
-        (merge.isDecided()
-          ? 'Your edits now apply to the new version. Check them, and save again'
-          : 'Choose a side in each conflict, and save again'),
+        merge.advice('save again'),
     );
   }
 

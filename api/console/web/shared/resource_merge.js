@@ -1,4 +1,4 @@
-// Merges two edits of one resource. Where both have changed the same value, the user decides.
+// Merges two edits of one resource or kind. Where both have changed a value, the user decides.
 
 import { h } from '../lib/dom.js';
 import { differences } from './resource_differences.js';
@@ -56,8 +56,8 @@ function merge(base, mine, theirs, decide, path = []) {
   );
 }
 
-/** @param {Resource} resource */
-const editable = ({ spec = {}, labels = {} }) => ({ spec, labels });
+/** @param {Compared} version */
+const editable = ({ spec = {}, labels = {}, definition }) => ({ spec, labels, definition });
 
 let merges = 0;
 
@@ -68,17 +68,17 @@ export class Merge {
   #places = [];
   #id = ++merges;
 
-  /** @param {Resource} base @param {Resource} mine @param {Resource} theirs */
+  /** @param {Compared} base @param {Compared} mine @param {Compared} theirs */
   constructor(base, mine, theirs) {
     this.versions = [base, mine, theirs].map(editable);
-    /** @type {Resource} */
+    /** @type {Compared} */
     this.theirs = theirs;
     this.result();
   }
 
   /**
    * An undecided conflict has their value.
-   * @param {(boolean | undefined)[]} keepsMine @returns {Resource}
+   * @param {(boolean | undefined)[]} keepsMine @returns {Compared}
    */
   result(keepsMine = this.#keepsMine) {
     const [base, mine, theirs] = this.versions;
@@ -91,6 +91,12 @@ export class Merge {
   }
 
   isDecided = () => this.#places.every((_, i) => this.#keepsMine[i] !== undefined);
+
+  /** Says what the user must do next. @param {string} again It repeats the step that failed. */
+  advice = (again) =>
+    this.isDecided()
+      ? `Your edits now apply to the new version. Check them, and ${again}`
+      : `Choose a side in each conflict, and ${again}`;
 
   /** The dialog cannot be confirmed while a choice is open. @param {() => unknown} onChoice */
   view(onChoice) {

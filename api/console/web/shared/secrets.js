@@ -14,7 +14,8 @@ export function maskAt(mask, key) {
 
 /**
  * All is hidden if the server has sent no mask.
- * @param {{secrets?: Mask}} owner @param {'spec' | 'labels' | 'data' | 'schema'} part
+ * @param {{secrets?: Mask}} owner
+ * @param {'spec' | 'labels' | 'data' | 'schema' | 'definition'} part
  */
 export const maskOf = ({ secrets = HIDDEN }, part) => maskAt(secrets, part);
 
