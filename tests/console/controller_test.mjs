@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { appendFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 
 import { open } from './browser.mjs';
 import { Server, listen } from './server.mjs';
@@ -25,7 +25,7 @@ stopping: {method: msprt, alpha: 0.05, minSamples: 100}
 `;
 
 /** `server.means` maps metrics to the treatment's mean. The control's is 100. */
-async function controller() {
+async function controller(edit = (documents) => documents) {
   const [clickhouse, hook] = [await listen(), await listen()];
   const server = new Server(
     '--data-dir=data',
@@ -52,7 +52,8 @@ async function controller() {
   cpSync(new URL('policy', import.meta.url), `${folder}/policy`, { recursive: true });
   const root = `${folder}/policy/halos.yaml`;
   writeFileSync(root, readFileSync(root, 'utf8').replace('ISSUER', hook.url));
-  appendFileSync(`${folder}/policy/documents.yaml`, SECOND_EXPERIMENT);
+  const documents = `${folder}/policy/documents.yaml`;
+  writeFileSync(documents, edit(readFileSync(documents, 'utf8')) + SECOND_EXPERIMENT);
   writeFileSync(`${folder}/hook`, hook.url);
   execFileSync('openssl', ['genpkey', '-algorithm', 'ed25519', '-out', `${folder}/kill.key`]);
   return server.start();
@@ -102,4 +103,35 @@ export async function AVerdictGatesAndEffectsFollowTheController() {
   await look(tab, 'halt');
   await (await tab.go('effects')).sees('Done 3');
   await (await tab.go('')).sees('The rollout smart-everyone has stopped.');
+}
+
+export async function AVerdictNamesItsStepAndFollowsApprovalsAndFreezes() {
+  const onlyApproval = (text) => text.replace(/bake: 24h\n +gates: .*/, 'gates: {approval: true}');
+  const tab = await open(controller(onlyApproval), undefined, 'rollouts/smart-everyone');
+  const { server } = tab;
+  await tab.sees(/needs an approval. Press “Approve the step”.*Step quarter was/, '.say');
+  await tab.assertLooksRight('needs-approval');
+  await tab.press('Approve the step…');
+  await tab.answer({}, 'Approve the step');
+  await tab.sees('No approval or freeze holds it now.', '.say');
+  await tab.sees(/Approval.*Passes/, 'tr');
+
+  await server.call('freeze', { frozen: true, reason: 'The database is down.' });
+  tab.expected = /ERR_|EventSource/;
+  await server.stop();
+  await server.start();
+  const last = async () => (await server.call('rollouts/smart-everyone')).state.last.reason;
+  while (!/frozen/.test(await last())) await new Promise((done) => setTimeout(done, 20));
+  await tab.page.reload();
+  await tab.sees('Its gates have passed, but changes are frozen.', '.say');
+  await server.call('freeze', { frozen: false, reason: 'It is back.' });
+  await tab.sees('No approval or freeze holds it now.', '.say');
+  await tab.loses('frozen', '.say');
+
+  const path = `${server.folder}/policy/documents.yaml`;
+  const merged = readFileSync(path, 'utf8').replace('step: quarter', 'step: half');
+  writeFileSync(`${server.folder}/merged`, merged);
+  renameSync(`${server.folder}/merged`, path);
+  await tab.sees('Step half is not yet evaluated.', '.say');
+  await tab.loses('Gates of');
 }

@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { open } from './browser.mjs';
 import { MARKUP } from './company.mjs';
 import { governed } from './governed.mjs';
+import { as } from './server.mjs';
 
 const ROLLOUT = 'rollouts/smart-everyone';
 const QUORUM = `governance:
@@ -74,10 +75,20 @@ export async function AStepGetsItsQuorumOnlyForWhatWasShown() {
   await admin.assertLooksRight('approved-step');
   assert.equal((await review()).quorum.met, true);
 
-  await tab.press('Approve the step…');
-  await tab.press('Approve the step');
-  await tab.sees('You already approved this step.', 'dialog');
-  assert.equal((await review()).approvals.length, 2);
+  await tab.sees('You have approved it.');
+  assert.deepEqual(await tab.texts('main .btn'), []);
+  await server.edit('halos.yaml', 'groups: [approver, admin]', 'groups: [approver, sre]');
+  await admin.sees('You are in none of the groups that may approve.');
+  assert.deepEqual(await admin.texts('main .btn'), ['Freeze rollouts…']);
+
+  await server.call(
+    'requests',
+    { kind: 'model', item: 'large', justification: 'Why not?', ticket: 'CHG8' },
+    as('mila'),
+  );
+  await (await admin.go('approvals')).sees('You are in none of the groups', '.rows');
+  assert.deepEqual(await admin.texts('main .btn'), ['Deny…']);
+  await admin.assertLooksRight('no-approver');
 }
 
 export async function AGateNeedsOneApprovalWithoutARule() {

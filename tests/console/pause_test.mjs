@@ -50,7 +50,7 @@ export async function APausedResourceSaysSoUntilItIsResumed() {
   await (await tab.go(`resources/${site.id}`)).sees(/orders.*Paused/, '.twig');
   assert.deepEqual(await tab.texts('.head .btn'), ['Edit…', 'Create database…', 'Delete…']);
   await tab.press('Delete…');
-  await tab.sees(/is paused.*run halo resume for it/, '.toast');
+  await tab.sees(/is paused.*press Resume on its page first/, '.toast');
 
   await (await tab.go(`resources/${id}`)).press('Resume…');
   await tab.answer({ Reason: 'It is repaired.' }, 'Resume the database');

@@ -4,6 +4,7 @@ import { UNVERSIONED, get, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { count, number, people } from '../lib/format.js';
 import { state } from '../lib/state.js';
+import { isMe, whyNotApprove } from '../shared/approvers.js';
 import { notSetUp } from '../shared/features.js';
 import { DECISIONS, itemName, loadRequests, quorumNote } from '../shared/requests.js';
 import { action } from '../ui/buttons.js';
@@ -28,14 +29,6 @@ import { table } from '../ui/table.js';
 import { toast } from '../ui/toast.js';
 
 export const lists = ['requests', 'effects'];
-
-/** The server compares ids in this form, which keeps lookalikes apart. @param {string} id */
-const canonical = (id) =>
-  id
-    .trim()
-    .replace(/./gu, (letter) =>
-      letter.toLowerCase().toUpperCase() === letter ? letter.toLowerCase() : letter,
-    );
 
 /** @param {Api['AccessRequest']} request @param {Api['Reach']} reach */
 function consequence({ kind, ring = '' }, reach) {
@@ -82,6 +75,8 @@ const askDeny = (request) =>
  */
 function waitingRow(request, reach, effect) {
   const of = `${itemName(request)} for ${request.user}`;
+  // With all its approvals, a request waits only for its pull request, which approving retries.
+  const whyNot = whyNotApprove(request, Boolean(request.quorum?.met));
   return h(
     'li',
     { key: request.id },
@@ -108,11 +103,11 @@ function waitingRow(request, reach, effect) {
     ),
     h(
       'div.acts',
-      canonical(request.user) === canonical(state.me.id)
+      isMe(request.user)
         ? soft('Your own request')
         : [
             action('Deny…', () => askDeny(request), { of }),
-            action('Approve', () => approve(request), { look: 'busy', of }),
+            whyNot ? soft(whyNot) : action('Approve', () => approve(request), { look: 'busy', of }),
           ],
     ),
   );

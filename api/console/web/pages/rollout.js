@@ -8,7 +8,7 @@ import { appliedBy, killOf } from '../shared/experiments.js';
 import { freezeButton, loadFreezes } from '../shared/freezes.js';
 import { killReason } from '../shared/kills.js';
 import { convergence } from '../shared/releases.js';
-import { liveGates, rolloutHistory } from '../shared/rollout_state.js';
+import { evaluationOf, isApproved, liveGates, rolloutHistory } from '../shared/rollout_state.js';
 import { progress, rolloutState, steps } from '../shared/rollouts.js';
 import {
   columns,
@@ -25,12 +25,73 @@ import {
   under,
 } from '../ui/parts.js';
 import { table } from '../ui/table.js';
-import { approvalsPart, approveButton, loadApprovals, needsApproval } from './rollout_approval.js';
+import {
+  approvalsPart,
+  approveButton,
+  loadApprovals,
+  mayApprove,
+  needsApproval,
+} from './rollout_approval.js';
 
 export const lists = ['killswitch', 'releases', 'fleet', 'rollouts', 'effects', 'freeze'];
 
-/** @param {Rollout} rollout @param {Api['KillList']} kills */
-function notice({ timeline, state, stateError }, kills) {
+/** The controller gives these reasons only if nothing but an approval or a freeze holds a step. */
+const HELD_BY_PEOPLE = /^(changes are frozen|the next step waits for|step \S+ waits for approval)/;
+
+/**
+ * Says what holds a step whose other gates have passed. That can change between evaluations.
+ * @param {Rollout} view @param {Api['RolloutApprovals']} review
+ */
+function presentHold(view, review) {
+  if (needsApproval(view, review) && !isApproved(review)) {
+    const advice = mayApprove(review) ? ' Press “Approve the step” to give yours.' : '';
+    return `The next step needs an approval.${advice}`;
+  }
+  return review.freeze.frozen ? 'Its gates have passed, but changes are frozen.' : undefined;
+}
+
+/** @param {Rollout} view @param {Api['RolloutApprovals'] | undefined} review */
+function verdict(view, review) {
+  const live = view.timeline.steps.find((step) => step.live);
+  const { action, reason } = evaluationOf(view) ?? {};
+  if (!reason) {
+    return say(
+      'none',
+      live ? `Step ${live.name} is not yet evaluated.` : 'It is not yet evaluated.',
+      view.state
+        ? 'The controller does that in its next round.'
+        : [
+            'This page shows only the plan. Steps are evaluated if the server runs with ',
+            h('code', '--controller'),
+            '.',
+          ],
+    );
+  }
+  const evaluated = note(
+    live ? `Step ${live.name}` : 'It',
+    ' was evaluated ',
+    time(view.state?.lastAt),
+  );
+  const isHeld = action === 'hold';
+  if (review && (HELD_BY_PEOPLE.test(reason) || ['advance', 'complete'].includes(action ?? ''))) {
+    const hold = presentHold(view, review);
+    if (hold || isHeld) {
+      const released =
+        'No approval or freeze holds it now. The controller goes on in its next round.';
+      return say('busy', 'Waiting.', hold ?? released, evaluated);
+    }
+  }
+  return isHeld
+    ? say('busy', 'Waiting.', sentence(reason), evaluated)
+    : say('ok', `It is ready to ${action}.`, sentence(reason), evaluated);
+}
+
+/**
+ * @param {Rollout} view @param {Api['KillList']} kills
+ * @param {Api['RolloutApprovals'] | undefined} review
+ */
+function notice(view, kills, review) {
+  const { timeline, state, stateError } = view;
   if (stateError) {
     return say('bad', 'Its state is damaged.', sentence(stateError), ' The controller skips it.');
   }
@@ -44,23 +105,7 @@ function notice({ timeline, state, stateError }, kills) {
     );
   }
   if (killed) return say('kill', 'Its experiment is killed.', killReason(killed));
-  if (timeline.status !== 'active') return undefined;
-  if (!state?.last?.reason) {
-    return say(
-      'none',
-      'Not evaluated yet.',
-      'This page shows only the plan. Steps are evaluated if the server runs with ',
-      h('code', '--controller'),
-      '.',
-    );
-  }
-  const holds = state.last.action === 'hold';
-  return say(
-    holds ? 'busy' : 'ok',
-    holds ? 'Waiting.' : `It is ready to ${state.last.action}.`,
-    sentence(state.last.reason),
-    note('Evaluated ', time(state.lastAt)),
-  );
+  return timeline.status === 'active' && verdict(view, review);
 }
 
 /** @param {Api['RolloutStep']} step */
@@ -117,9 +162,9 @@ export async function load({ id: name }) {
       approveButton(view, review),
       freezeButton(freezes),
     ),
-    notice(view, kills),
+    notice(view, kills, approvals),
     steps(view),
-    liveGates(view),
+    liveGates(view, review),
     approvalsPart(review),
     part(
       'All steps',

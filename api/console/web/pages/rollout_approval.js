@@ -4,6 +4,7 @@ import { get, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { sentence } from '../lib/format.js';
 import { may } from '../lib/state.js';
+import { whyNotApprove } from '../shared/approvers.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
 import { empty, field, note, part, time, timeline } from '../ui/parts.js';
@@ -58,10 +59,17 @@ function askApproval({ timeline: plan }, { rollout, step, key, target, quorum, f
   });
 }
 
+/** An approver can add a missing ticket later. @param {Api['RolloutApprovals']} review */
+const whyNot = (review) =>
+  whyNotApprove(review, Boolean(review.quorum?.rules.some(({ ticketOK }) => !ticketOK)));
+
+/** @param {Api['RolloutApprovals']} review */
+export const mayApprove = (review) => may('approve') && !whyNot(review);
+
 /** @param {Rollout} view @param {Api['RolloutApprovals'] | undefined} review */
 export const approveButton = (view, review) =>
   review &&
-  may('approve') &&
+  mayApprove(review) &&
   action('Approve the step…', () => askApproval(view, review), { of: review.rollout });
 
 /** @param {Api['RolloutApprovals'] | undefined} review */
@@ -69,7 +77,7 @@ export const approvalsPart = (review) =>
   review &&
   part(
     'Approvals of the next step',
-    null,
+    may('approve') && whyNot(review),
     h(
       'div.stack',
       review.quorum && h('p', sentence(review.quorum.summary)),

@@ -32,9 +32,28 @@ function gateChart({ name, status: word }, rollout) {
   return guardrailChart(guardrail, intervalsOf(report));
 }
 
-/** @param {Rollout} rollout */
-export function liveGates(rollout) {
-  const gates = rollout.state?.last?.gates?.filter((gate) => gate.name) ?? [];
+/**
+ * Returns the last evaluation, unless the policy has moved to another step since.
+ * @param {Rollout} rollout
+ */
+export const evaluationOf = ({ timeline: plan, state }) =>
+  state?.step === (plan.steps.find((step) => step.live)?.index ?? -1) ? state.last : undefined;
+
+/** @param {Api['RolloutApprovals']} review */
+export const isApproved = ({ quorum, approvals }) => quorum?.met ?? approvals.length > 0;
+
+/**
+ * Approvals and freezes change between evaluations, so the page shows the present ones.
+ * @param {Rollout} rollout @param {Api['RolloutApprovals'] | undefined} review
+ */
+export function liveGates(rollout, review) {
+  const gates = (evaluationOf(rollout)?.gates ?? [])
+    .filter(({ name }) => name && name !== 'freeze')
+    .map((gate) =>
+      gate.name === 'approval' && review
+        ? { name: gate.name, status: isApproved(review) ? 'pass' : 'pending' }
+        : gate,
+    );
   return (
     rollout.timeline.status === 'active' &&
     gates.length > 0 &&

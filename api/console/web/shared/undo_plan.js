@@ -3,7 +3,7 @@
 import { h } from '../lib/dom.js';
 import { count, fullName, number } from '../lib/format.js';
 import { sortedBy } from '../ui/filters.js';
-import { status, time } from '../ui/parts.js';
+import { status, time, withCommands } from '../ui/parts.js';
 import { dateAndClock, parseTime } from '../ui/time_input.js';
 import { differences } from './resource_differences.js';
 import { kindName } from './resources.js';
@@ -55,10 +55,14 @@ export function planTotals({ changes, conflicts }) {
 const withLocalTimes = (text) =>
   text.split(/( )/).map((word) => (parseTime(word) > 0 ? time(word, dateAndClock) : word));
 
+/** @param {Api['UndoConflict']} conflict */
+const whyItStays = ({ why }) =>
+  withCommands(why)?.map((piece) => (typeof piece === 'string' ? withLocalTimes(piece) : piece));
+
 /** @param {Api['UndoChange'] | Api['UndoConflict']} step */
 function stepLine(step) {
   const subject = `The ${kindName(step.kind)} ${fullName(step)}`;
-  if ('why' in step) return status('warn', `${subject} stays: `, withLocalTimes(step.why), '.');
+  if ('why' in step) return status('warn', `${subject} stays: `, whyItStays(step), '.');
   const [from, to] = /** @type {Resource[]} */ (/** @type {unknown} */ ([step.from, step.to]));
   return status(markOf(step), `${subject} ${outcome(step)}.`, from && differences(from, to));
 }

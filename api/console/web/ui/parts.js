@@ -21,9 +21,16 @@ export const soft = (...words) => h('span.soft', words);
 export const note = (...words) => h('small.line', words);
 /** @param {Child} text */
 export const quote = (text) => text && h('q', { dir: 'auto' }, text);
-/** The server puts a command between backticks. @param {string | undefined} text */
+/**
+ * The server puts a command between backticks. A button takes its place if the console has one.
+ * @param {string | undefined} text
+ */
 export const withCommands = (text) =>
-  text && text.split(/`(halo [^`]+)`/).map((piece, i) => (i % 2 ? h('code', piece) : piece));
+  text
+    ?.replace('run `halo resume` for it', 'press Resume on its page')
+    .replace('until `halo freeze off`', 'until an admin lifts it')
+    .split(/`(halo [^`]+)`/)
+    .map((piece, i) => (i % 2 ? h('code', piece) : piece));
 /** @param {string | undefined} hash */
 export const digest = (hash) =>
   hash && h('code', { title: hash }, hash.replace('sha256:', '').slice(0, 6));
