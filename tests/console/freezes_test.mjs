@@ -74,6 +74,8 @@ export async function AStepGetsItsQuorumOnlyForWhatWasShown() {
   await tab.sees('ticket CHG7', '.tl');
   await admin.assertLooksRight('approved-step');
   assert.equal((await review()).quorum.met, true);
+  await (await admin.go('audit?action=rollout.approve')).sees(/step:? half/, 'tbody');
+  await admin.go(ROLLOUT);
 
   await tab.sees('You have approved it.');
   assert.deepEqual(await tab.texts('main .btn'), []);
@@ -102,4 +104,5 @@ export async function AGateNeedsOneApprovalWithoutARule() {
   await tab.sees('Approve the end of smart-everyone?', 'dialog');
   await tab.answer({}, 'Approve the step');
   await viewer.sees('approver@example.com', '.tl');
+  assert.equal((await server.call('audit?verb=rollout.approve')).entries[0].details.step, '(end)');
 }

@@ -154,8 +154,11 @@ absl::StatusOr<StepDecision> DecideRolloutApproval(const Call& call,
   body["approvals"] = ApprovalsJson(ballot.approvals);
   ASSIGN_OR_RETURN(decision.proposal, ProposeDocumentBody({kRolloutApprovalsKind, rollout.name},
                                                           CanonicalJson(body), context, term));
+  const int next = rollout.live + 1;
+  const std::string approved =
+      next < rollout.step_count() ? TextAt(rollout.step(next), "name") : "(end)";
   decision.proposal.audit = AuditDraftOf(call, "rollout.approve", rollout.name,
-                                         {{"step", TextAt(rollout.json, "step")},
+                                         {{"step", approved},
                                           {"key", ballot.key},
                                           {"ticket", offered.ticket},
                                           {"groups", ballot.LastGroups()}});
