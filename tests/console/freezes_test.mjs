@@ -14,7 +14,7 @@ const QUORUM = `governance:
 selfService:`;
 
 export async function AnAdminFreezesAndLiftsOnlyTheFreezeThatWasShown() {
-  const tab = await open(governed(), 'admin', 'rollouts');
+  const tab = await open(governed(), 'admin', 'kills');
   const operator = await open(tab.server, 'operator', 'rollouts');
   const incident = async () => (await tab.server.call('freeze')).incident;
   tab.expected = /412/;
@@ -25,7 +25,7 @@ export async function AnAdminFreezesAndLiftsOnlyTheFreezeThatWasShown() {
   assert.equal((await incident()).by, 'admin@example.com');
   await operator.sees(MARKUP, '.say');
   await operator.sees('and so do changes to resources', '.say');
-  assert.deepEqual(await operator.texts('main .btn'), []);
+  assert.deepEqual(await operator.texts('main button'), []);
 
   await (await tab.go(ROLLOUT)).press('Lift the freeze…');
   await tab.sees(MARKUP, 'dialog');
@@ -39,8 +39,9 @@ export async function AnAdminFreezesAndLiftsOnlyTheFreezeThatWasShown() {
   await tab.press('Close', tab.page.locator('dialog'));
 
   await tab.sees('The database is down.', '.say');
-  await tab.settle();
-  await tab.press('Lift the freeze…');
+  await (await tab.go('experiments')).settle();
+  await tab.assertLooksRight('freeze-banner');
+  await tab.press('Lift it…');
   await tab.answer({ Reason: 'It is back.' }, 'Lift the freeze');
   assert.equal(await incident(), null);
   await operator.loses('Rollouts and experiments are frozen.');

@@ -135,7 +135,17 @@ const commandLine = (label) => ({
   says: 'The code is wrong',
 });
 
+const liftFreeze = (label) => ({
+  label,
+  isFreeze: true,
+  setUp: freezePage(true),
+  steps: () => [[reason, 'Lift the freeze']],
+  meanwhile: (server) => freeze(server, false).then(() => freeze(server, true)),
+  says: OUTDATED,
+});
+
 export const BUTTONS = {
+  'frame/frame.js': [liftFreeze('Lift it…')],
   'pages/approvals.js': [
     { label: 'Approve', setUp: request, meanwhile: deny, says: 'is denied' },
     {
@@ -238,14 +248,7 @@ export const BUTTONS = {
   ],
   'shared/devices.js': [revokeDevice('lee'), revokeDevice('admin')],
   'shared/freezes.js': [
-    {
-      label: 'Lift the freeze…',
-      isFreeze: true,
-      setUp: freezePage(true),
-      steps: () => [[reason, 'Lift the freeze']],
-      meanwhile: (server) => freeze(server, false).then(() => freeze(server, true)),
-      says: OUTDATED,
-    },
+    liftFreeze('Lift the freeze…'),
     {
       label: 'Freeze rollouts…',
       isFreeze: true,

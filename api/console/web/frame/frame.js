@@ -7,6 +7,7 @@ import { capital, clock, count, grantText, number } from '../lib/format.js';
 import { mayOpen, menu, pageAt } from '../lib/routes.js';
 import { may, signal, state, stored } from '../lib/state.js';
 import { isWaiting, showWaiting, steady } from '../lib/steady.js';
+import { action } from '../ui/buttons.js';
 import { icon, link, note, quote, say, status, time } from '../ui/parts.js';
 import { brand, explain, tryAgain } from '../ui/states.js';
 import { toastFailure } from '../ui/toast.js';
@@ -161,6 +162,8 @@ function lossBanner() {
   );
 }
 
+const askLift = async () => (await import('../shared/freezes.js')).askLiftPresent();
+
 function freezeBanner() {
   const now = Date.now();
   const holding = (state.summary?.freezes ?? []).filter(
@@ -177,6 +180,8 @@ function freezeBanner() {
           `${name}${rings?.length ? ` in ${rings.join(', ')}` : ''}: `,
           quote(reason),
           until && [' until ', time(until, (at) => new Date(at).toLocaleString())],
+          name === 'incident' &&
+            may('admin') && [' ', action('Lift it…', askLift, { look: 'link' })],
         ),
       ),
     )

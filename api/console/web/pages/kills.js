@@ -6,6 +6,7 @@ import { capital, count, number } from '../lib/format.js';
 import { state } from '../lib/state.js';
 import { audience } from '../shared/experiments.js';
 import { notSetUp } from '../shared/features.js';
+import { freezeButton, loadFreezes } from '../shared/freezes.js';
 import { SPEED, kill, killButton, killReason, mayKill } from '../shared/kills.js';
 import { whoHasIt } from '../shared/toggles.js';
 import { action } from '../ui/buttons.js';
@@ -16,7 +17,7 @@ import { pageThrough, paged } from '../ui/paging.js';
 import { empty, field, head, icon, named, note, part, rows, say } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
-export const lists = ['killswitch', 'fleet'];
+export const lists = ['killswitch', 'fleet', 'freeze'];
 
 /** @typedef {KillTarget & {key: string, who: string, does?: string, owner?: string}} Switch */
 
@@ -112,7 +113,7 @@ const askForName = () =>
 
 /** @param {Route} route */
 export async function load({ query }) {
-  const { killed, switches, reach } = await read();
+  const [{ killed, switches, reach }, freezes] = await Promise.all([read(), loadFreezes()]);
   const keys = new Set(killed.map((entry) => entry.experiment));
   const known = new Map(switches.map((one) => [one.key, one]));
   const alive = switches.filter(({ key }) => !keys.has(key));
@@ -130,6 +131,7 @@ export async function load({ query }) {
       'A kill turns an experiment or a toggle off until someone restores it. ' +
         'It reaches gateways within 10 seconds and devices within a minute.',
       !policy && mayKill() && action('Kill by name…', askForName, { look: 'bad' }),
+      policy && freezeButton(freezes),
     ),
     notSetUp('kills'),
     !killSwitch &&

@@ -7,6 +7,8 @@ import { ask } from '../ui/dialog.js';
 import { quote, time } from '../ui/parts.js';
 import { toast } from '../ui/toast.js';
 
+const ALREADY_LIFTED = 'Somebody else has already lifted the freeze.';
+
 const askFreeze = () =>
   ask({
     title: 'Freeze rollouts and experiments?',
@@ -43,9 +45,16 @@ const askLift = ({ by, since, reason: why }) =>
       // A freeze whose record cannot be read has no time.
       const seen = since ? `"${since}"` : UNVERSIONED;
       const { changed } = await post('freeze', { seen }, { frozen: false, reason });
-      toast(changed ? 'The freeze is lifted.' : 'Somebody else has already lifted the freeze.');
+      toast(changed ? 'The freeze is lifted.' : ALREADY_LIFTED);
     },
   });
+
+/** The banner knows neither who set the freeze nor its version. */
+export async function askLiftPresent() {
+  const { incident } = await get('freeze');
+  if (incident) askLift(incident);
+  else toast(ALREADY_LIFTED);
+}
 
 /** Only those who may change the freeze need it. A page stays readable without it. */
 export const loadFreezes = () => (may('admin') ? get('freeze').catch(() => undefined) : undefined);
