@@ -85,6 +85,9 @@ Response ShowMe(const ServerFeatures& features, const TenantOptions& tenants, Ca
   own.WriteProfile(json);
   json.Key("selfService").Bool(offer.enabled);
   const JsonArray unconfigured = WriteLaunchers(features.shared.portal, offer, json);
+  if (!unconfigured.empty()) {
+    json.Key("launchersNeedSetup").Bool(true);
+  }
   if (!unconfigured.empty() && GUARD("me.launcher-setup", caller.is_admin)) {
     json.Key("launcherSetup").Value(unconfigured);
   }

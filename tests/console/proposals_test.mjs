@@ -58,6 +58,8 @@ export async function EachAccessIsAskedForAndApprovedTwice() {
   const home = await open(governed(), 'mila', 'kiosk');
   const desk = await open(home.server, 'approver', 'approvals');
   const { forge } = home.server;
+  await home.sees(/cannot set up a device yourself.*portal file lacks.*Whoever runs the server/);
+  await home.assertLooksRight('no-launcher');
   for (const [i, item] of ['Join ring beta', 'MCP server tickets'].entries()) {
     for (const button of ['Ask…', 'Ask again…']) {
       await home.press(button, home.row(item));

@@ -48,6 +48,9 @@ components:
         profile: {$ref: '#/components/schemas/OwnProfile'}
         selfService: {type: boolean}
         launchers: {$ref: '#/components/schemas/Texts'}
+        launchersNeedSetup:
+          type: boolean
+          description: The policy offers a launcher whose settings the portal file lacks.
         launcherSetup: {type: array, items: {$ref: '#/components/schemas/LauncherSetup'}}
         requestable: {$ref: '#/components/schemas/Texts'}
         optInRings: {$ref: '#/components/schemas/Texts'}

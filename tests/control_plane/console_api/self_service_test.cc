@@ -59,6 +59,7 @@ TEST_P(SelfServiceCasesTest, P20AnOperatorSeesOwnRolesAndNoLauncherSetup) {
       R"({"admin":false,"features":)" + me.At("/features") +
           R"(,"grants":[{"role":"operator"}],)"
           R"("groups":["operators"],"id":"alice@example.com","launchers":["laptop"],)"
+          R"("launchersNeedSetup":true,)"
           R"("optInRings":[],"org":"acme","permissions":["read","operate"],"profile":{)"
           R"("defaultModel":"default","harnessDefault":{"claude-code":"default"},)"
           R"("harnessModels":{"claude-code":["default"]},"harnesses":{"claude-code":"2.1.0"},)"

@@ -50,6 +50,16 @@ function result({ url, snippet, filename, bash, powershell, endsAt, devicesBefor
   ];
 }
 
+function whyNoLauncher() {
+  const { selfService, ring, launchersNeedSetup } = state.me;
+  if (!selfService) return 'The policy has selfService off. An owner of the policy can turn it on.';
+  if (!ring) return 'You are in no ring. An owner of the policy can put you in one.';
+  return launchersNeedSetup
+    ? 'The server’s portal file lacks settings for that. Whoever runs the server can add them, ' +
+        'and admins see here which ones.'
+    : 'The policy has no launcher under selfService. An owner of the policy can add one.';
+}
+
 /** @param {string | undefined} chosen @param {number} devices How many the user has. */
 export function launchers(chosen, devices) {
   const { selfService, ring, launcherSetup = [] } = state.me;
@@ -75,10 +85,7 @@ export function launchers(chosen, devices) {
             { look: launched ? undefined : 'go' },
           ),
         ]
-      : empty(
-          'You cannot set up a device yourself.',
-          'That needs a ring, and a launcher under selfService in the policy.',
-        ),
+      : empty('You cannot set up a device yourself.', whyNoLauncher()),
     launcherSetup.map(({ launcher, missing }) =>
       note(status('warn', `The launcher ${launcher} is not configured: ${missing}`)),
     ),
