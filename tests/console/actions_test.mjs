@@ -110,7 +110,7 @@ export async function AnAdminDecidesTheRequestOfEachRole() {
   await desk.server.request('quinn', 'model', 'large');
   await desk.go('approvals?q=quinn@');
   await desk.press('Approve', desk.row('quinn@example.com'));
-  await desk.sees('Someone must add it to the policy.', '.toast');
+  await desk.sees('a policy owner must apply this change.', '.toast');
 }
 
 export async function AnAdminEndsAUsersDeviceSessionsAndCredentials() {

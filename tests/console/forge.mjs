@@ -95,6 +95,12 @@ export async function hostPolicy(folder, issuer) {
   return {
     ...forge,
     portal: { policyRepoDir: `${folder}/clone`, ...forge.settings },
+    /** Merges the pushed branch whose name begins with `prefix`. The served policy stays. */
+    merge(prefix) {
+      git(review, 'fetch', '-q', 'origin');
+      const commit = git(review, 'rev-parse', `--remotes=origin/halos/${prefix}*`).trim();
+      git(review, 'push', '-q', 'origin', `${commit}:main`);
+    },
     /** Returns the diffs of the pushed branches whose names begin with `prefix`. */
     proposed(prefix) {
       git(review, 'fetch', '-q', 'origin');

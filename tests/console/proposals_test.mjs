@@ -74,6 +74,20 @@ export async function EachAccessIsAskedForAndApprovedTwice() {
       await desk.sees('No request is pending.');
     }
   }
+
+  const { server } = home;
+  const [first] = await server
+    .call('requests?q=tickets&status=decided')
+    .then((all) => all.slice(-1));
+  const wanted = { kind: 'mcp-server', item: 'tickets', justification: 'Me too.' };
+  const second = await server.call('requests', wanted, as('noor'));
+  forge.merge(`request-${first.id}`);
+  await forge.close(2);
+  await desk.press('Approve', desk.row('Me too.'));
+  await desk.sees(/approved. No pull request was needed: the policy already grants/, '.toast');
+  await desk.sees('No request is pending.');
+  assert.equal((await forge.pulls()).length, 2);
+  assert.ok((await server.call('effects')).effects.every(({ target }) => target !== second.id));
 }
 
 export async function ARequestFromTwoTabsIsFiledOnce() {

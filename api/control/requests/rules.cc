@@ -226,9 +226,12 @@ absl::StatusOr<StepDecision> CompleteWork(const EffectWork& work, const std::str
       effect->done_at = context.clock;
       effect->retry_at = {};
     }
-    // A pull request is listed and tended once, under the effect that opened it.
-    decision.proposal.records.push_back(was_open ? effects->DraftErasure(*effect, context.footprint)
-                                                 : effects->Draft(*effect, context));
+    // A pull request is listed and tended once, under the effect that opened it. An attempt that
+    // ends without one has found the change in the policy.
+    const bool is_needless = was_open || (url.empty() && !effect_id.empty());
+    decision.proposal.records.push_back(is_needless
+                                            ? effects->DraftErasure(*effect, context.footprint)
+                                            : effects->Draft(*effect, context));
   }
   if (decision.response->status != 200 || decision.proposal.records.empty()) {
     return StepDecision{decision.response};

@@ -241,6 +241,14 @@ Response PolicyWriter::Attempt(const Call* call, projections::RequestedEffect ef
   request.equal_branches = BranchesOfChange(*store_.main().Last(), work);
   const absl::StatusOr<std::string> url =
       effect.url.empty() ? OpenPullRequest(repository_, request, limit) : effect.url;
+  if (work.is_decision() && absl::IsAlreadyExists(url.status())) {
+    EffectWork granted = work;
+    granted.note += granted.note.empty() ? "" : "\n";
+    granted.note += "No pull request was needed: the policy already grants this.";
+    const auto done =
+        Commit(call, std::bind_front(CompleteWork, granted, effect.id, "", call == nullptr));
+    return done.ok() ? **done : NotRecorded(work, "", done.status());
+  }
   Response response;
   if (url.ok()) {
     const auto done =

@@ -146,8 +146,8 @@ TEST_P(AccessRequestTest, C26P13DenialsModelsAndHarnessesOpenNoPullRequest) {
   EXPECT_EQ(Ask(a()).status, 201);
 
   const std::string member = Ask(a(), "bob@example.com").At("/id");
-  EXPECT_EQ(Decide(a(), member).Said(), "502 could not open policy PR: the policy already says so");
-  EXPECT_EQ(Story(a(), member), "pending abandoned request.create");
+  EXPECT_THAT(Decide(a(), member).At("/note"), HasSubstr("the policy already grants this"));
+  EXPECT_EQ(Story(a(), member), "approved request.create request.approve");
   EXPECT_EQ(forge->Branches(), "main\n");
 }
 

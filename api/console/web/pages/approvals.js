@@ -2,7 +2,7 @@
 
 import { UNVERSIONED, get, post } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { count, number, people } from '../lib/format.js';
+import { count, lastLine, number, people } from '../lib/format.js';
 import { state } from '../lib/state.js';
 import { isMe, whyNotApprove } from '../shared/approvers.js';
 import { notSetUp } from '../shared/features.js';
@@ -48,9 +48,7 @@ async function approve({ id }) {
   }
   toast([
     'The request is approved. ',
-    done.prURL
-      ? [pullRequest(done.prURL), ' waits for a merge.']
-      : 'Someone must add it to the policy.',
+    done.prURL ? [pullRequest(done.prURL), ' waits for a merge.'] : lastLine(done.note),
   ]);
 }
 
