@@ -30,6 +30,11 @@ std::string_view AfterLastMark(std::string_view text, char mark) {
   return text.substr(text.rfind(mark) + 1);  // npos + 1 is 0.
 }
 
+bool IsWordOfAction(const std::string& word, const std::string& action) {
+  return word.find('.') == std::string::npos &&
+         ('.' + action + '.').find('.' + word + '.') != std::string::npos;
+}
+
 std::string_view AuditedName(const engine::AuditDraft& entry) {
   const auto found = entry.details.find("name");
   return found == entry.details.end() ? std::string_view() : found->second;
@@ -54,7 +59,7 @@ bool AuditFilter::Matches(const engine::AuditDraft& entry,
   return (!actor || entry.actor == *actor ||
           std::ranges::find_first_of(names, actor_names) != names.end()) &&
          (!action || entry.action == *action) && (!target || entry.target == *target) &&
-         (!verb || entry.action == *verb || AfterLastMark(entry.action, '.') == *verb) &&
+         (!verb || entry.action == *verb || IsWordOfAction(*verb, entry.action)) &&
          (!about || entry.target == *about || AfterLastMark(entry.target, '/') == *about ||
           AuditedName(entry) == *about || std::ranges::count(about_targets, entry.target) > 0);
 }
@@ -192,6 +197,8 @@ std::vector<std::uint64_t> AuditIndex::Candidates(const AuditFilter& filter, std
   const std::uint32_t action = AuditValueHash(filter.action.value_or(""));
   const std::uint32_t target = AuditValueHash(filter.target.value_or(""));
   const std::uint32_t verb = AuditWordHash(AfterLastMark(filter.verb.value_or(""), '.'));
+  // The index has only an action's last word, and a single word may be any of them.
+  const bool is_whole_action = filter.verb && filter.verb->find('.') != std::string::npos;
   const std::uint32_t id = AuditWordHash(AfterLastMark(filter.about.value_or(""), '/'));
   const std::uint32_t name = AuditWordHash(filter.about.value_or(""));
   std::set<std::uint32_t> about_targets;
@@ -199,7 +206,7 @@ std::vector<std::uint64_t> AuditIndex::Candidates(const AuditFilter& filter, std
     about_targets.insert(AuditValueHash(one));
   }
   const auto may_have_words = [&](const Keys& keys) {
-    return keys.words[0] == 0 || ((!filter.verb || keys.words[0] == verb) &&
+    return keys.words[0] == 0 || ((!is_whole_action || keys.words[0] == verb) &&
                                   (!filter.about || keys.words[1] == id || keys.words[2] == name ||
                                    about_targets.contains(keys.values[2])));
   };

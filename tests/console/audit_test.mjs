@@ -185,12 +185,24 @@ export async function EachNameOfAUserOrADeviceFindsItsEntries() {
   for (const query of [
     'actor=ALICE@example.com',
     'actor=alice moreau',
+    'actor=alice',
     'target=LT-4471',
     `target=${shortId}`,
   ]) {
     await assertFinds(tab, `action=enroll&${query}`, shortId);
     await tab.loses('bob@example.com', 'tbody');
   }
+  const { entries } = await server.call('audit?limit=500');
+  for (const word of ['request', 'user', 'deny']) {
+    const wanted = entries.filter(({ action }) => action.split('.').includes(word));
+    assert.ok(wanted.length > 0, word);
+    const until = entries.at(-1).seq;
+    const found = await server.call(
+      `audit?limit=500&since=${entries[0].seq - 1}&until=${until}&verb=${word}`,
+    );
+    assert.deepEqual(found.entries, wanted);
+  }
+  await assertFinds(tab, 'action=request&actor=noor', 'tickets');
 }
 
 export async function AnActorIsFoundHoweverItsEntriesSpellIt() {

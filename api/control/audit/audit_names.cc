@@ -47,7 +47,7 @@ void AddDevicesCalled(const std::string& name, const engine::View& view,
 std::vector<std::string> NamesOfActor(std::string_view actor) {
   const std::string id = CanonicalUser(actor);
   if (!IsServiceAccount(id)) {
-    return {id};
+    return {id, id.substr(0, id.find('@'))};
   }
   const std::size_t name = id.find(':') + 1;
   const std::size_t colon = id.rfind(':');

@@ -12,7 +12,8 @@
 
 namespace api {
 
-// Returns the actor's canonical id, and for a service token also its name and its id.
+// Returns the actor's canonical id and its part before the @, or for a service token also its name
+// and its id.
 std::vector<std::string> NamesOfActor(std::string_view actor);
 
 // Lets the filter's `actor` be any of those names, or a display name of the directory. Lets its

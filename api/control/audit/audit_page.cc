@@ -203,6 +203,9 @@ class AuditSearch {
     }
     RETURN_IF_ERROR(CompleteIndex(last));
     std::vector<std::uint64_t> seqs = trail_.index().Candidates(query_, first, last);
+    if (query_.verb) {
+      RETURN_IF_ERROR(DropOtherActions(first, last, seqs));
+    }
     if (!query_.since) {
       std::ranges::reverse(seqs);
     }
@@ -216,6 +219,32 @@ class AuditSearch {
       }
       RETURN_IF_ERROR(Take(std::min(rest[0], rest[run - 1]), std::max(rest[0], rest[run - 1])));
       rest = rest.subspan(run);
+    }
+    return absl::OkStatus();
+  }
+
+  // Removes the entries whose action lacks the verb. The index has only the hashes of actions, so a
+  // search reads one entry of each action that it meets.
+  absl::Status DropOtherActions(std::uint64_t first, std::uint64_t last,
+                                std::vector<std::uint64_t>& seqs) {
+    const projections::AuditFilter wanted{.verb = query_.verb};
+    std::vector<std::uint64_t> unknown = seqs;
+    for (std::size_t i = 0; !unknown.empty(); ++i) {
+      if (i == met_actions_.size()) {
+        const std::uint64_t seq = unknown.back();
+        unknown.pop_back();
+        ASSIGN_OR_RETURN(const Entries entries, reader_.Read(seq, seq));
+        ASSIGN_OR_RETURN(const auto decoded, DecodeIndexed(entries.front()));
+        met_actions_.push_back(decoded.what);
+      }
+      const auto alike = trail_.index().Candidates({.action = met_actions_[i].action}, first, last);
+      const auto is_alike = [&alike](std::uint64_t seq) {
+        return std::ranges::binary_search(alike, seq);
+      };
+      std::erase_if(unknown, is_alike);
+      if (!wanted.Matches(met_actions_[i])) {
+        std::erase_if(seqs, is_alike);
+      }
     }
     return absl::OkStatus();
   }
@@ -284,6 +313,7 @@ class AuditSearch {
   const projections::AuditTrail& trail_;
   ChainReader reader_;
   AuditPage& page_;
+  std::vector<engine::AuditDraft> met_actions_;  // It has one entry of each action.
 };
 
 absl::Status ReadAuditPoint(const Request& request, std::string_view name,

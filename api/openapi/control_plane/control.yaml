@@ -187,13 +187,15 @@ paths:
         - name: actor
           in: query
           schema: {type: string}
-          description: An id, a service token's name or a user's display name, in any letter case.
+          description: >-
+            An id, its part before the @, a service token's name or a user's display name, in any
+            letter case.
         - {name: action, in: query, schema: {type: string}}
         - {name: target, in: query, schema: {type: string}}
         - name: verb
           in: query
           schema: {type: string}
-          description: The action, or its part after the last dot.
+          description: The whole action, or one of the words between its dots.
         - name: about
           in: query
           schema: {type: string}
