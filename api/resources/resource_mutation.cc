@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "api/dispatch/intent.h"
 #include "api/http/trace.h"
 #include "api/resources/problems.h"
 #include "api/resources/spec_check.h"
@@ -64,6 +65,18 @@ const projections::ResourceEntry* FindChangedTarget(const ResourceMutation& muta
   return is_as_assumed ? nullptr : entry;
 }
 
+// Counts the active resources below an owner that `tenant` does not see.
+std::size_t CountHiddenBelow(std::string_view owner_id, const ResourcesImage& image,
+                             const projections::TenantScope& tenant) {
+  std::size_t count = 0;
+  for (const projections::ResourceEntry* child : image.Children(owner_id)) {
+    if (!child->is_deleting()) {
+      count += (tenant.Sees(*child) ? 0 : 1) + CountHiddenBelow(child->id(), image, tenant);
+    }
+  }
+  return count;
+}
+
 }  // namespace
 
 std::string WhyKindIsForeign(const ResourceApi& api, const RuleContext& rules,
@@ -103,6 +116,11 @@ absl::StatusOr<Decision> ResourceMutation::operator()(const Call& call,
   }
   Decision decision = DecisionOf(api, call, std::move(judged.judgement), judged.id, judged.status);
   decision.proposal.shares_commit = true;
+  if (std::holds_alternative<projections::DeleteRequest>(request) && IsDryRun(*call.request) &&
+      decision.response.status == judged.status) {
+    const std::size_t hidden = CountHiddenBelow(judged.id, rules.image, call.caller.tenant);
+    decision.response.With("X-Halo-Hidden-Children", std::to_string(hidden));
+  }
   if (std::holds_alternative<projections::ForceDeleteRequest>(request)) {
     decision.committed = [&call, id = judged.id, count = decision.committed](engine::Tx tx) {
       count(tx);

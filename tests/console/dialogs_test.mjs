@@ -12,6 +12,7 @@ identity:
   adminGroups: [admin]
   teams:
     - {groups: [paula, script], role: editor, tenant: {team: pay}}
+    - {groups: [kim], role: editor, tenant: {team: pay}, kinds: [Cluster]}
 `;
 
 let shared;
@@ -120,7 +121,15 @@ export async function ADeletionNamesTheChildrenAndAChildNamesItsOwner() {
   await tab.sees(/Nothing was done.*With it go 2 node pools: batch, workers/, '#mistake');
   await tab.assertLooksRight('deletion');
   await tab.press('Close');
+  const confined = await show(server, 'kim', cluster);
+  await confined.press('Delete…');
+  await confined.sees('With it go 2 resources that you may not read.', '#effects');
+  await confined.loses('workers', 'dialog');
+  await picture(confined, 'hidden-children');
+  await confined.page.close();
   await tab.press('Delete…');
+  await tab.sees('2 node pools', '#effects');
+  await tab.loses('may not read', 'dialog');
   await tab.answer(answers, 'Delete the cluster');
 
   const admin = await show(server, 'admin', cluster);

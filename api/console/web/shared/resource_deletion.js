@@ -2,7 +2,7 @@
 
 import { ApiError, send } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { fullName, some } from '../lib/format.js';
+import { count, fullName, some } from '../lib/format.js';
 import { may } from '../lib/state.js';
 import { action } from '../ui/buttons.js';
 import { ask } from '../ui/dialog.js';
@@ -34,11 +34,29 @@ const teardown = (planned, children) =>
       ];
 
 /**
- * A resource's version does not cover its children, so a deletion reads them again.
- * @param {Resource} resource @param {string[]} shown
+ * A dry run tells the delay, which also depends on other resources, and counts the children that
+ * the user may not read.
+ * @param {Resource} resource @param {true} [now]
  */
-async function checkChildren(resource, shown) {
-  const now = (await readChildren(resource)).join(' ');
+async function planDeletion(resource, now) {
+  const response = await send('DELETE', resource.href, { now, dryRun: 'All' });
+  /** @type {Resource} */
+  const planned = await bodyOf(response);
+  const children = await readChildren(resource);
+  const hidden = Number(response.headers.get('X-Halo-Hidden-Children'));
+  if (hidden) {
+    const verb = hidden === 1 ? 'goes' : 'go';
+    children.push(`With it ${verb} ${count(hidden, 'resource')} that you may not read.`);
+  }
+  return { planned, children };
+}
+
+/**
+ * A resource's version does not cover its children, so a deletion reads them again.
+ * @param {Resource} resource @param {string[]} shown @param {true} [atOnce]
+ */
+async function checkChildren(resource, shown, atOnce) {
+  const now = (await planDeletion(resource, atOnce)).children.join(' ');
   if (now === shown.join(' ')) return;
   throw new ApiError(now || 'It owns nothing any more', new Response(null, { status: 412 }));
 }
@@ -51,16 +69,11 @@ const explainPause = (resource) =>
     cancel: 'Close',
   });
 
-/**
- * A dry run tells the delay, which also depends on other resources.
- * @param {Resource} resource @param {string} etag @param {true} [now]
- */
+/** @param {Resource} resource @param {string} etag @param {true} [now] */
 async function askDelete(resource, etag, now) {
   if (isPaused(resource)) return explainPause(resource);
   const { id, name, kind, tenancy, href: path } = resource;
-  /** @type {Resource} */
-  const planned = await bodyOf(await send('DELETE', path, { now, dryRun: 'All' }));
-  const children = await readChildren(resource);
+  const { planned, children } = await planDeletion(resource, now);
   const when = now ? ' now' : '';
   return ask({
     title: `Delete ${fullName({ name, tenancy })}${when}?`,
@@ -72,7 +85,7 @@ async function askDelete(resource, etag, now) {
     danger: true,
     changed: changedSince(id, etag, resource),
     async run({ reason }) {
-      await checkChildren(resource, children);
+      await checkChildren(resource, children, now);
       const headers = { 'X-Halo-Reason': encodeURIComponent(reason) };
       /** @type {Resource} */
       const done = await bodyOf(
