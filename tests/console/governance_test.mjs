@@ -18,6 +18,24 @@ export async function SpendAppearsWithoutAReload() {
   await tab.sees('No user matches.');
   await tab.server.spend({ subject: 'zoe@example.com', tokens: 2_000_000 });
   await tab.sees('100% used, calls are refused');
+  await (await tab.go('budgets/company')).sees(/Top spenders.*alice@example.com\$52.*bob@/);
+  await tab.sees(/kind Gateway.*name: company\s+limitUSD: 10000/s);
+  assert.deepEqual(await tab.texts('main .btn'), []);
+
+  const admin = await open(tab.server, 'admin', 'budgets/company');
+  await admin.assertLooksRight('budget');
+  await (await admin.go('budgets/daily?q=zoe')).press('Correct…');
+  await admin.fill('Reason', 'The gateway counted twice.');
+  await admin.press('Correct the counter');
+  await admin.sees('Give the right amount', '#mistake');
+  await admin.assertLooksRight('budget-correction');
+  await admin.answer({ Tokens: '0' }, 'Correct the counter');
+  await admin.loses('100% used');
+  const [{ details }] = (await tab.server.call('audit?action=budget.correct')).entries;
+  assert.deepEqual(
+    [details.key, details.previousTokens, details.spentTokens],
+    ['user:zoe@example.com', '2000000', '0'],
+  );
   await (await tab.go('budgets/gone')).sees('The policy has no such budget.');
 }
 

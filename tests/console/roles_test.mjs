@@ -14,6 +14,7 @@ const BUTTONS = {
   admin: [
     'Propose a change…',
     'Freeze rollouts…',
+    'Correct…',
     'Revoke…',
     'End sessions…',
     'Revoke credentials…',

@@ -156,6 +156,14 @@ export const BUTTONS = {
       says: 'is approved',
     },
   ],
+  'pages/budget_correction.js': [
+    {
+      label: 'Correct…',
+      setUp: at('budgets/company'),
+      steps: () => [[{ Dollars: '5', ...reason }, 'Correct the counter']],
+      because: 'A counter changes with every call to a model.',
+    },
+  ],
   'pages/cli_login.js': [commandLine('Confirm'), commandLine('Deny')],
   'pages/experiment.js': [
     proposal('pause', 'smart-next', 'running'),
@@ -417,6 +425,7 @@ export const WRITING_CALLS = {
   'frame/login.js': 1,
   'lib/api.js': 2,
   'pages/approvals.js': 2,
+  'pages/budget_correction.js': 1,
   'pages/cli_login.js': 2,
   'pages/experiment.js': 1,
   'pages/home.js': 2,
