@@ -67,7 +67,11 @@ export async function AnUndoCountsAndListsAllAndWantsItsDeletionsTyped() {
   await tab.has('[name=typed][aria-invalid]');
   assert.equal((await server.call(made[0].href)).deleted_time, undefined);
   await patch(server, made[1], { size: 1 });
-  await tab.answer({ 'Type delete 25': 'delete 25' }, 'Undo 47 changes');
+  await tab.fill('Type delete 25', 'delete 25');
+  await tab.press('Undo 47 changes');
+  await tab.sees(/The undo left 2 resources out.*new-1 \(team=pay\) stays: root changed/, 'dialog');
+  await tab.loses('Type delete 25', 'dialog');
+  await tab.assertLooksRight('undo-left');
   await tab.sees('Halo took back 46 changes and left 2 conflicts.', '.toast');
   assert.ok((await server.call(made[0].href)).deleted_time);
   assert.equal((await server.call(made[1].href)).deleted_time, undefined);

@@ -48,14 +48,16 @@ export async function eachMistakeIsPreviewedAndTakenBack() {
 
   await send('PATCH', href, { spec: { size: 9 } });
   await server.call(CLUSTERS, { kind: 'Cluster', name: 'stray', spec: {} });
+  await send('PATCH', pool.href, { spec: { size: 3 } });
   await tab.sees('spec.size 1 → 9');
   await tab.press('Undo from here…', tab.page.locator('.tl li').first());
   await tab.sees(/The cluster prod will be reverted.spec.size 9 → 1/, 'dialog');
   await tab.sees('The cluster stray will be deleted.', 'dialog');
+  await tab.sees('The node pool prod/workers will be reverted.', 'dialog');
   await tab.answer(
     { Reason: 'The script was wrong.', 'Type delete 1': 'delete 1' },
-    'Undo 2 changes',
+    'Undo 3 changes',
   );
-  await tab.sees('Halo took back 2 changes.', '.toast');
+  await tab.sees('Halo took back 3 changes.', '.toast');
   assert.deepEqual((await server.call(href)).spec, { size: 1 });
 }

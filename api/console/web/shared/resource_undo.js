@@ -12,7 +12,7 @@ import { differences } from './resource_differences.js';
 import { changedSince, readNewest, readRevisions } from './resource_versions.js';
 import { RESOURCE, WHO_SEES_IT, bodyOf, kindName } from './resources.js';
 import { mayEdit, mayRead } from './tenants.js';
-import { deletes, planPages, planTotals } from './undo_plan.js';
+import { deletes, planPages, planTotals, withOwners } from './undo_plan.js';
 
 /** @type {Status} */
 const ONLY_THE_RECORD = [
@@ -177,12 +177,24 @@ const askCancelDeletion = ({ id, name, etag }) =>
     },
   });
 
+/** @param {Api['UndoPlan']} done */
+async function showLeft(done) {
+  const left = { ...done, changes: [] };
+  ask({
+    title: `The undo left ${count(left.conflicts.length, 'resource')} out`,
+    effects: [['warn', 'Something has changed since the preview.']],
+    // The undo is done, so a failed read must not look like its failure.
+    fields: planPages(await withOwners(left).catch(() => left)),
+    cancel: 'Close',
+  });
+}
+
 /** @param {Revision} revision */
 async function askUndo({ actor, tx: since }) {
   /** @param {Params} params @param {object} more @returns {Promise<Api['UndoPlan']>} */
   const undo = async (params, more) =>
     bodyOf(await send('POST', 'undo', params, JSON.stringify({ actor, since, ...more })));
-  const plan = await undo({ dryRun: 'All' }, {});
+  const plan = await withOwners(await undo({ dryRun: 'All' }, {}));
   const { changes, conflicts, until } = plan;
   const deletions = changes.filter(deletes).length;
   ask({
@@ -207,6 +219,7 @@ async function askUndo({ actor, tx: since }) {
         `Halo took back ${count(done.changes.length, 'change')}` +
           (left ? ` and left ${count(left, 'conflict')}.` : '.'),
       );
+      if (done.conflicts.some(({ id }) => !except.includes(id))) await showLeft(done);
     },
   });
 }

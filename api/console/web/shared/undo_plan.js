@@ -6,6 +6,7 @@ import { sortedBy } from '../ui/filters.js';
 import { status, time, withCommands } from '../ui/parts.js';
 import { dateAndClock, parseTime } from '../ui/time_input.js';
 import { differences } from './resource_differences.js';
+import { loadOwners, pathOf } from './resource_owners.js';
 import { kindName } from './resources.js';
 
 const STEPS_ON_A_PAGE = 20;
@@ -49,6 +50,23 @@ export function planTotals({ changes, conflicts }) {
       ? [total('warn', conflicts.length, 'will be left out for a conflict')]
       : []),
   ];
+}
+
+/**
+ * Gives each child of the plan the name `OWNER/NAME`. A step has its owner's id only in its path.
+ * @param {Api['UndoPlan']} plan @returns {Promise<Api['UndoPlan']>}
+ */
+export async function withOwners(plan) {
+  /** @param {Api['UndoChange'] | Api['UndoConflict']} step */
+  const resourceOf = (step) => {
+    const id = step.href.replace('/api/hyperfleet/v1/', '').split('/').at(-3);
+    const known = /** @type {unknown} */ ({ ...step, owner_references: id && { id } });
+    return /** @type {Resource} */ (known);
+  };
+  const owners = await loadOwners([...plan.changes, ...plan.conflicts].map(resourceOf));
+  /** @template {Api['UndoChange'] | Api['UndoConflict']} Step @param {Step} step */
+  const named = (step) => ({ ...step, name: pathOf(resourceOf(step), owners) });
+  return { ...plan, changes: plan.changes.map(named), conflicts: plan.conflicts.map(named) };
 }
 
 /** @param {string} text */
