@@ -124,6 +124,10 @@ export async function AnAdminEndsAUsersDeviceSessionsAndCredentials() {
   await laptop.report();
   await tab.answer({ 'to confirm': 'stolen' }, 'Revoke the device');
   await assert.rejects(laptop.report(), /unauthorized/);
+  await tab.go(`devices/${laptop.id}`);
+  await tab.sees('admin@example.com revoked it just now: It was stolen.', '.say');
+  await tab.assertLooksRight('revoked-device');
+  await tab.go('users/lee@example.com');
 
   await tab.press('End sessions…');
   await tab.answer({}, 'End all sessions');

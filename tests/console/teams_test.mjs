@@ -86,6 +86,8 @@ export async function AnEditorChangesHerResourcesAndTakesThatBack() {
   await tab.sees('old', 'tbody tr:only-child');
   await picture(tab, 'member-removed');
   await tab.follow('old');
+  await tab.sees(/Last spec.*"size": 1/s);
+  await tab.assertLooksRight('removed-spec');
   await tab.press('Restore…');
   await tab.answer({ Reason: 'We need it.' }, 'Restore the cluster');
   assert.equal((await server.call(pay.old.href)).deleted_time, undefined);
@@ -119,6 +121,9 @@ export async function EachButtonFollowsTheGrantOfItsTenantAndKind() {
   await mia.sees('You see 1 cluster in team=web');
   assert.deepEqual(await mia.texts(`${ACTIONS}, ${TENANTS}`), ['team=web']);
   await mia.follow('Node pools 1');
+  await mia.sees('You see 1 node pool in team=web');
+  await mia.go(`resources/${web.pool.id}`);
+  await mia.page.click('h1 a');
   await mia.sees('You see 1 node pool in team=web');
   writeFileSync(`${server.folder}/next`, POLICY.replace('[mia]', '[nobody]'));
   renameSync(`${server.folder}/next`, `${policy}/halos.yaml`);

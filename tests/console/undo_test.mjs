@@ -60,4 +60,9 @@ export async function eachMistakeIsPreviewedAndTakenBack() {
   );
   await tab.sees('Halo took back 3 changes.', '.toast');
   assert.deepEqual((await server.call(href)).spec, { size: 1 });
+
+  for (let size = 2; size <= 21; size++) await send('PATCH', href, { spec: { size } });
+  await tab.page.reload();
+  await tab.sees('spec.size 20 → 21', '.tl li:first-child');
+  await tab.sees('spec.size 1 → 2', '.tl li:nth-child(20):last-child');
 }

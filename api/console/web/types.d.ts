@@ -176,7 +176,7 @@ interface ResourceDetail {
   name: string;
   resource: Resource | undefined;
   last: Resource | undefined;
-  revisions: Paged<Revision>;
+  revisions: Paged<Revision & { older?: Resource }>;
   etag: string;
   waits: Api['AdapterWait'][];
 }

@@ -4,6 +4,7 @@ import { href } from '../lib/address.js';
 import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { age, count, date, some } from '../lib/format.js';
+import { may } from '../lib/state.js';
 import { deviceState, nameOf, reasonText, revokeButton } from '../shared/devices.js';
 import { image } from '../ui/charts.js';
 import {
@@ -16,6 +17,7 @@ import {
   named,
   note,
   part,
+  quote,
   say,
   soft,
   status,
@@ -109,11 +111,28 @@ function reports(history) {
   );
 }
 
+/** Only the audit log has the time and the reason. @param {Api['Device']} device */
+async function readRevocation({ id, userID }) {
+  if (!may('audit')) return 'An admin or an auditor can see who revoked it, when and why.';
+  const log = await get('audit', { action: 'device.revoke', target: id }).catch(() => undefined);
+  if (!log) return 'The audit log, which says who revoked it, could not be read.';
+  const [entry] = log.entries;
+  if (!entry) {
+    return [
+      'It has no audit entry of its own. It may have been revoked with all devices of its owner. ',
+      link(href('audit', '', { target: userID }), 'See the owner’s entries'),
+    ];
+  }
+  const { actor, time: at, details: { reason } = {} } = entry;
+  return [h('bdi', actor), ' revoked it ', time(at), reason ? [': ', quote(reason)] : '.'];
+}
+
 /** @param {Route} route */
 export async function load({ id }) {
   const detail = await get('devices/{id}', { id, posture: true });
   const { device, last, history, posture } = detail;
   const [state, word, advice] = deviceState(detail);
+  const revocation = device.revoked && (await readRevocation(device));
   return () => [
     head(
       under('fleet', 'Devices', nameOf(detail)),
@@ -121,12 +140,13 @@ export async function load({ id }) {
       revokeButton(detail),
     ),
     advice &&
-      (posture?.reason
+      (posture?.reason && !revocation
         ? say('bad', 'Gateways may refuse its owner.', reasonText(posture.reason), ' ', advice)
         : say(
             state,
             word === 'Error' ? 'Its last report has an error.' : 'The server refuses this device.',
             advice,
+            revocation && note(revocation),
           )),
     columns(
       [

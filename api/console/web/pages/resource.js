@@ -32,6 +32,7 @@ import { cancelDeletionButton, restoreButton, revertButton } from '../shared/res
 import { isNotYet, progressOf, waitsInReports } from '../shared/resource_waits.js';
 import { PROGRESS, RESOURCE, read } from '../shared/resources.js';
 import { maskOf, maskedJson, messageNote } from '../shared/secrets.js';
+import { tenantOfList } from '../shared/tenants.js';
 import { columns, empty, head, note, part, soft, status, time, under } from '../ui/parts.js';
 import { table } from '../ui/table.js';
 
@@ -132,13 +133,15 @@ const body = ({ resource, reports, waits, tree }, kinds, history, { point, first
 /** @param {ResourceDetail} detail @param {Resource} [shown] */
 const historyPart = (detail, shown) => part('History', null, resourceHistory(detail, shown));
 
-/** @param {string} name @param {string} [kind] @param {string} [point] */
-const title = (name, kind, point) =>
-  under(href('resources', '', { kind, as_of: point }).slice(2), 'Resources', name);
+/** @param {string} name @param {Resource} [resource] @param {string} [point] */
+function title(name, resource, point) {
+  const list = { kind: resource?.kind, tenant: tenantOfList(resource), as_of: point };
+  return under(href('resources', '', list).slice(2), 'Resources', name);
+}
 
 /** @param {Version['tree']} tree @param {string} [point] */
 const titleWithOwners = ({ self, owners }, point) =>
-  title(fullName({ ...self, name: pathOf(self, owners) }), self.kind, point);
+  title(fullName({ ...self, name: pathOf(self, owners) }), self, point);
 
 /** @param {Resource} earlier @param {Resource | undefined} current */
 function changesSince(earlier, current) {
@@ -167,7 +170,7 @@ async function loadPast(detail, kinds, point) {
   const resource = await readPast(RESOURCE, { id, as_of: point }).catch(refusedPoint);
   if (resource instanceof Error)
     return () => [
-      head(title(name, current?.kind, point)),
+      head(title(name, detail.last, point)),
       pastNotice(point),
       timePicker(point),
       whyRefused(resource),
@@ -200,11 +203,12 @@ export async function load({ id, query }) {
   if (query.as_of && !may('admin')) return pastNeedsAdmin;
   const [detail, { kinds }] = await Promise.all([loadResource(id), get('kinds')]);
   if (query.as_of) return loadPast(detail, kinds, query.as_of);
-  const { resource, name, waits } = detail;
+  const { resource, last, name, waits } = detail;
   if (!resource)
     return () => [
-      head(title(name), standing(detail), restoreButton(detail)),
+      head(title(name, last), standing(detail), restoreButton(detail)),
       timePicker(undefined),
+      last && part('Last spec', null, maskedJson(last.spec, maskOf(last, 'spec'))),
       historyPart(detail),
     ];
   /** @type {[Items<AdapterReport>, Version['tree']]} */

@@ -36,7 +36,14 @@ import {
 import { revertButton } from '../shared/resource_undo.js';
 import { progressOf } from '../shared/resource_waits.js';
 import { PROGRESS, isPaused, kindName, pluralName, resourceState } from '../shared/resources.js';
-import { loadTenants, mayChoose, storedNote, tenantChoice, tenantNote } from '../shared/tenants.js';
+import {
+  loadTenants,
+  mayChoose,
+  rememberTenant,
+  storedNote,
+  tenantChoice,
+  tenantNote,
+} from '../shared/tenants.js';
 import { chip, filters, noMatch, tabs, textFilter } from '../ui/filters.js';
 import { paged } from '../ui/paging.js';
 import {
@@ -346,6 +353,7 @@ async function loadPresent(scope, query) {
 export async function load({ page, id, query }) {
   const { tenant } = query;
   if (!mayChoose(tenant)) return () => closedTenant(tenant);
+  rememberTenant(tenant);
   if (query.as_of && !may('admin')) return pastNeedsAdmin;
   const [{ kinds }, known] = await Promise.all([get('kinds', { tenant }), loadTenants()]);
   const name = query.kind || (query.wait ? ALL_KINDS : openingKind(kinds)?.kind);

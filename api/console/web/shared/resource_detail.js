@@ -25,7 +25,14 @@ export async function loadResource(id) {
       /** @type {Items<Revision>} */
       const page = await read(`${RESOURCE}/history`, { id, limit: Math.min(limit, 100), cursor });
       newest ??= page.items[0];
-      return { rows: page.items, next: page.next };
+      // The last entry of a page differs from the first of the next.
+      /** @type {Items<Revision>} */
+      const after = page.next
+        ? await read(`${RESOURCE}/history`, { id, limit: 1, cursor: page.next })
+        : { items: [] };
+      const all = [...page.items, ...after.items];
+      const rows = page.items.map((one, i) => ({ ...one, older: all[i + 1]?.resource }));
+      return { rows, next: page.next };
     },
     (row) => String(row.position),
     20,
@@ -105,9 +112,8 @@ export const resourceHistory = (detail, shown) =>
   paged(
     detail.revisions,
     timeline(
-      detail.revisions.rows.map((revision, i, all) => {
-        const { action, actor, time: at, resource, reason, tx } = revision;
-        const older = all[i + 1]?.resource;
+      detail.revisions.rows.map((revision) => {
+        const { action, actor, time: at, resource, older, reason, tx } = revision;
         const isScheduled = revision.deletion && resource?.delete_after;
         const mark = action === 'create' || action === 'patch' ? 'tick' : 'off';
         return [

@@ -4,7 +4,7 @@
 import { get } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { size, tenantText } from '../lib/format.js';
-import { may, state } from '../lib/state.js';
+import { may, state, stored } from '../lib/state.js';
 import { choice, filters, textFilter } from '../ui/filters.js';
 import { field, note, soft } from '../ui/parts.js';
 
@@ -56,6 +56,15 @@ export const mayEdit = (target) =>
 export function mayChoose(text) {
   const tenant = parseTenant(text);
   return isValid(tenant) && readable().some((one) => overlaps(one, tenant));
+}
+
+/** Notes the tenant to which a list is narrowed, for the way back to it. */
+export const rememberTenant = (tenant = '') => stored('sessionStorage', 'tenant', tenant);
+
+/** Returns that tenant, unless its list would lack the resource. @param {Target} [target] */
+export function tenantOfList(target) {
+  const tenant = stored('sessionStorage', 'tenant') ?? '';
+  return covers(parseTenant(tenant), target?.tenancy) && mayChoose(tenant) ? tenant : undefined;
 }
 
 /** Returns the widest tenants for a new resource. @param {string} kind @param {Tenancy} chosen */
