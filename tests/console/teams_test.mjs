@@ -149,7 +149,7 @@ export async function EachButtonFollowsTheGrantOfItsTenantAndKind() {
 }
 
 export async function AnAdminSeesAndNamesTheTenant() {
-  const { server, send, web } = await twoTeams();
+  const { server, send, create, web } = await twoTeams();
   await send('PUT', `${web.main.href}/statuses`, {
     adapter: 'dns',
     observed_generation: 2,
@@ -168,6 +168,22 @@ export async function AnAdminSeesAndNamesTheTenant() {
     assert.deepEqual((await tab.texts(TENANTS)).sort(), ['team=pay', 'team=web']);
   }
   await picture(tab, 'admin-list');
+  const other = await create('web', 'main-2');
+  await create('web', 'workers', `${other.href}/nodepools`, 'NodePool');
+  for (const [kind, text, owners] of [
+    ['NodePool', 'main/workers', ['main', 'main']],
+    ['NodePool', 'main-2/work', ['main-2']],
+    ['NodePool', 'nobody/workers', []],
+    ['Cluster', web.pool.id, ['main']],
+    ['Cluster', 'main_2', []],
+  ]) {
+    await (await tab.go(`resources?kind=${kind}`)).fill('Search resources', text);
+    await tab.page.waitForURL(/q=/);
+    await tab.settle();
+    assert.deepEqual(await tab.texts('tbody td a'), owners, text);
+    if (!owners.length) await tab.sees('matches.', '.empty');
+  }
+  await tab.go('resources?kind=Cluster');
   for (const width of [641, 1440]) {
     await tab.page.setViewportSize({ width, height: 900 });
     await tab.assertNoSidewaysScroll();

@@ -24,7 +24,7 @@ import {
   timePicker,
   whyRefused,
 } from '../shared/resource_past.js';
-import { isName, loadRows, searchOf } from '../shared/resource_rows.js';
+import { loadRows } from '../shared/resource_rows.js';
 import {
   ALL_KINDS,
   FAILED,
@@ -33,6 +33,7 @@ import {
   countOf,
   kindNamed,
 } from '../shared/resource_scope.js';
+import { isId, isName, searchOf } from '../shared/resource_search.js';
 import { revertButton } from '../shared/resource_undo.js';
 import { progressOf } from '../shared/resource_waits.js';
 import { PROGRESS, isPaused, kindName, pluralName, resourceState } from '../shared/resources.js';
@@ -196,7 +197,7 @@ const stateChips = (kind, found, chosen) =>
 const search = (...chips) =>
   filters(
     textFilter('q', 'Search resources', {
-      placeholder: "Name, or labels.tier = 'prod' and Enter",
+      placeholder: "Name, id, or labels.tier = 'prod' and Enter",
       isReady: isName,
       maxlength: 4096,
       style: 'flex-basis: 360px',
@@ -224,7 +225,9 @@ const kindTabs = ({ kinds, kind, tenant }, point) =>
 async function loadPast(scope, { q, sort }, point) {
   const { kind, tenant, known } = scope;
   const query = { q, sort, tenant, as_of: point };
-  const list = await loadRows(scope, query).catch(refusedPoint);
+  const list = await searchOf(query)
+    .then((search) => loadRows(scope, query, search))
+    .catch(refusedPoint);
   const owners = await loadOwners(list instanceof Error ? [] : list.rows, readerAt(point));
   const nothing = q
     ? noMatch(nounOf(kind), { kind: kind.kind, tenant, as_of: point })
@@ -304,9 +307,9 @@ const closedKind = ({ tenant, known }, name) => [
  * @param {ResourceScope} scope @param {Route['query']} query
  */
 async function loadFound(scope, query) {
-  const search = searchOf(query.q);
+  const search = await searchOf(query);
   const { kinds } = search ? await get('kinds', { tenant: scope.tenant, search }) : scope;
-  return { found: kindNamed(kinds, scope.kind.kind), list: await loadRows(scope, query) };
+  return { found: kindNamed(kinds, scope.kind.kind), list: await loadRows(scope, query, search) };
 }
 
 /** Makes a result of a failure with this status. @param {number} code */
@@ -357,7 +360,8 @@ export async function load({ page, id, query }) {
   if (query.as_of && !may('admin')) return pastNeedsAdmin;
   const [{ kinds }, known] = await Promise.all([get('kinds', { tenant }), loadTenants()]);
   const name = query.kind || (query.wait ? ALL_KINDS : openingKind(kinds)?.kind);
-  const kind = name && kindNamed(kinds, name);
+  // Whoever pastes an id may not know its kind.
+  const kind = name && kindNamed(kinds, isId(query.q) ? ALL_KINDS : name);
   if (!kind) return () => closedKind({ kinds, tenant, known }, name);
   // With the kind in it, the address opens the same list for everybody, and after every change.
   if (!query.kind && here({}) === href(page, id, query)) {

@@ -5,6 +5,7 @@ import { count, number, tenantText } from '../lib/format.js';
 import { note, soft, status } from '../ui/parts.js';
 import { explain } from '../ui/states.js';
 import { IDS_AT_ONCE, loadOwners, pathOf } from './resource_owners.js';
+import { literally } from './resource_search.js';
 import { ROW_FIELDS, kindName, pluralName, read } from './resources.js';
 import { covers } from './tenants.js';
 
@@ -21,7 +22,7 @@ const CHOICES_SHOWN = 20;
  */
 
 /** A name has no other characters, and they could end the pattern. @param {string} text */
-const nameSearch = (text) => `name ilike '%${text.replace(/[^\w-]/g, '')}%'`;
+const nameSearch = (text) => `name ilike '%${literally(text.replace(/[^\w-]/g, ''))}%'`;
 
 /**
  * The text is a part of a name, or has the form `OWNER/NAME`.

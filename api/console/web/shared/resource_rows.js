@@ -11,15 +11,6 @@ import { ROW_FIELDS, resourceOf } from './resources.js';
 /** @typedef {Resource & {waits: Api['AdapterWait'][]}} Row */
 /** @typedef {Api['KindSummary']} Kind */
 
-/** Other text is an expression of the search language. @param {string} text */
-export const isName = (text) => /^[\w-]*$/.test(text);
-
-/** Turns what the user has typed into a search of the API. */
-export function searchOf(q = '') {
-  const text = q.trim();
-  return text && isName(text) ? `name ilike '%${text}%'` : text;
-}
-
 /** A kind without adapters never waits. @param {Kind[]} kinds @param {string} search */
 function onlyReconciled(kinds, search) {
   const idle = kinds.filter(({ adapters }) => !adapters.length).map(({ kind }) => kind);
@@ -45,10 +36,9 @@ async function withExactWaits(rows) {
 
 /**
  * @param {{kind: Kind, kinds: Kind[]}} scope @param {Route['query']} query
- * @returns {Promise<Paged<Row>>}
+ * @param {string} search @returns {Promise<Paged<Row>>}
  */
-export function loadRows({ kind, kinds }, { q, wait, sort = 'name', as_of: point, tenant }) {
-  const search = searchOf(q);
+export function loadRows({ kind, kinds }, { wait, sort = 'name', as_of: point, tenant }, search) {
   if (wait && wait !== RECONCILED) {
     const filter = [FAILED, PENDING].includes(wait)
       ? { failed: wait === FAILED }
