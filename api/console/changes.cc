@@ -1,8 +1,12 @@
 #include "api/console/changes.h"
 
+#include <set>
+
+#include "api/access/visibility.h"
 #include "api/identity/user_id.h"
 #include "engine/base/checksum.h"
 #include "engine/base/guard.h"
+#include "projections/statuses/keys.h"
 #include "schemas/streams.h"
 
 namespace api {
@@ -10,6 +14,7 @@ namespace {
 
 constexpr std::size_t kMaxChangeStreams = 1000;
 constexpr std::size_t kMaxChangeStreamsPerUser = 16;
+constexpr std::size_t kMaxAnnouncedResources = 50;
 constexpr engine::Duration kPauseAfterChange = std::chrono::milliseconds(500);
 constexpr engine::Duration kPauseWithoutChange = std::chrono::milliseconds(150);
 constexpr engine::Duration kChangesHeartbeat = std::chrono::seconds(10);
@@ -19,6 +24,36 @@ constexpr engine::Duration kReleaseCheckInterval = std::chrono::seconds(1);
 bool HaveSourcesChanged(const ListSources& before, const ListSources& now) {
   return before.view == nullptr || before.view->tx != now.view->tx || before.audit != now.audit ||
          before.policy != now.policy || before.releases != now.releases;
+}
+
+// Returns the ids of the caller's resources that have changed since `seen`, or nothing if they are
+// too many or not all known.
+JsonArray ChangedResourceIds(const Caller& caller, const Recent& recent, const engine::View& view,
+                             const engine::Cursors& seen) {
+  std::set<std::string> ids;
+  for (const engine::StreamCursor& before : seen) {
+    const engine::StreamView& now = *view.Find(before.stream);
+    const bool has_reports = now.stream == schemas::kStatusesStream;
+    if ((!has_reports && now.stream != schemas::kResourcesStream) || now.digest == before.digest) {
+      continue;
+    }
+    const auto rows = now.position > before.position
+                          ? recent.Between(now.stream, before.position, now.position)
+                          : std::nullopt;
+    if (!rows) {
+      return {};
+    }
+    for (const RecentPtr& row : *rows) {
+      const std::string_view key = row->record.key;
+      if (IsSeenBy(caller.tenant, row->record, row->before, view)) {
+        ids.emplace(has_reports ? projections::StatusKey(key).resource_id : key);
+      }
+      if (ids.size() > kMaxAnnouncedResources) {
+        return {};
+      }
+    }
+  }
+  return JsonTexts({ids.begin(), ids.end()});
 }
 
 }  // namespace
@@ -58,10 +93,16 @@ class ChangeFeed::Listener final : public Stream {
         lists.emplace_back(list);
       }
     }
-    if (HaveOwnResourcesChanged(call().caller, feed_.store_.recent(), *view, cursors_)) {
+    const Recent& recent = feed_.store_.recent();
+    const engine::Cursors before = cursors_;
+    if (HaveOwnResourcesChanged(call().caller, recent, *view, cursors_)) {
       lists.emplace_back("resources");
     }
-    return {!lists.empty() || IsHeartbeatDue() ? Announce(lists, *view) : ""};
+    cursors_ = view->cursors();
+    const JsonArray ids = std::ranges::count(lists, JsonValue("resources")) > 0
+                              ? ChangedResourceIds(call().caller, recent, *view, before)
+                              : JsonArray();
+    return {!lists.empty() || IsHeartbeatDue() ? Announce(lists, *view, ids) : ""};
   }
 
  private:
@@ -69,8 +110,12 @@ class ChangeFeed::Listener final : public Stream {
     return {Event("end", CanonicalJson(JsonObject{{"reason", reason}})), true};
   }
 
-  std::string Announce(const JsonArray& lists, const engine::View& view) {
+  std::string Announce(const JsonArray& lists, const engine::View& view,
+                       const JsonArray& ids = {}) {
     JsonObject data;
+    if (!ids.empty()) {
+      data["resources"] = ids;
+    }
     if (!lists.empty()) {
       data["lists"] = lists;
     }

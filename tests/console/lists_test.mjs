@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 
 import { open } from './browser.mjs';
-import { company } from './company.mjs';
+import { CLUSTERS, company } from './company.mjs';
 import { FLEET_TOKEN, Server, bearer } from './server.mjs';
 
 const ONLY_ROW = 'tbody tr:only-child';
@@ -39,6 +39,42 @@ export async function TenThousandHostsAreSortedFilteredAndPaged() {
   assert.equal(await tab.page.getByLabel('Filter').inputValue(), '');
 }
 
+/** The tab lists 210 channels. A click reads one page, and a change only its rows and the total. */
+async function followChanges(tab) {
+  const { server } = tab;
+  const CHANNELS = '/api/hyperfleet/v1/channels';
+  const create = (name) => server.call(CHANNELS, { kind: 'Channel', name, spec: {} });
+  const listed = async (page) =>
+    (await server.call(`${CHANNELS}?order=name+asc&size=100&page=${page}`)).items;
+  async function assertReads(reads, step, shown) {
+    tab.requests.length = 0;
+    await Promise.all([tab.page.waitForResponse(/v1\/channels/), step()]);
+    await tab.sees(shown);
+    await tab.settle();
+    assert.equal(tab.requests.filter((path) => path === CHANNELS).length, reads, String(shown));
+  }
+  // A list holds new rows back while somebody reads it.
+  const stopReading = () =>
+    tab.page.evaluate(() => [document.activeElement.blur(), scrollTo(0, 0)]);
+
+  for (const rows of [100, 150]) {
+    await assertReads(1, () => tab.press('Show more'), `${rows} of 210 shown`);
+  }
+  await stopReading();
+  const [first, second] = await listed(1);
+  const cluster = { kind: 'Cluster', name: 'other', spec: {} };
+  await assertReads(2, () => server.call(CLUSTERS, cluster), 'Clusters 1');
+  await assertReads(2, () => create('c10a'), '151 of 211 shown');
+  await assertReads(2, () => create('last'), '151 of 212 shown');
+  const edit = () => server.call(first.href, { spec: { size: 1 } }, undefined, 'PATCH');
+  await assertReads(2, edit, /c0\s*2/);
+  const remove = () => server.call(second.href, undefined, undefined, 'DELETE');
+  await assertReads(2, remove, '150 of 211 shown');
+  await assertReads(1, () => tab.press('Show more'), '200 of 211 shown');
+  const names = [...(await listed(1)), ...(await listed(2))].map(({ name }) => name);
+  assert.deepEqual(await tab.texts('tbody th'), names);
+}
+
 export async function ResourcesAndTheAuditShowMore() {
   const server = await new Server('--memory').start();
   await Promise.all(
@@ -47,17 +83,13 @@ export async function ResourcesAndTheAuditShowMore() {
     ),
   );
   const tab = await open(server, null, 'resources?kind=Channel');
-  for (const rows of [100, 150]) {
-    await tab.press('Show more');
-    await tab.sees(`${rows} of 210 shown`);
-  }
-  assert.equal(new Set(await tab.texts('tbody th')).size, 150);
+  await followChanges(tab);
   await tab.go('audit');
   await tab.press('Show older');
-  await tab.has('tbody tr:nth-child(211):last-child');
+  await tab.has('tbody tr:nth-child(216):last-child');
   await tab.fill('Action', 'login');
   await tab.page.click(`${ONLY_ROW} th a`);
-  await tab.sees((await server.call('audit')).head);
+  await tab.sees((await server.call('audit?verb=login')).entries[0].hash);
 }
 
 export async function FiltersAndPreviewsAnswerQuestions() {

@@ -70,7 +70,17 @@ interface Batch<Row> {
   next?: string;
   matched?: number;
 }
+/** All rows of a list that have been read, also those that wait. */
+interface ReadRows<Row> extends Batch<Row> {
+  /** The row after which `next` goes on. It may have changed or gone since. */
+  edge?: Row;
+  /** The rows have all changes up to this `changeMark`. */
+  mark: number;
+}
 interface Paged<Row> extends Batch<Row> {
+  read: ReadRows<Row>;
+  /** Whether the user has asked for more rows, and not for fresh ones. */
+  isContinued?: boolean;
   keyOf(row: Row): string;
   name: string;
   address: string;

@@ -11,6 +11,7 @@ import { paint, signal, state } from './state.js';
  * @property {number} [claim] The later claim wins.
  * @property {number} [tx]
  * @property {string[]} [lists]
+ * @property {string[]} [resources] The ids of the resources that have changed, if they are few.
  * @property {string} [reason]
  */
 
@@ -25,6 +26,11 @@ let onChange;
 let claim = 0;
 let failures = 0;
 let timer = 0;
+/**
+ * `last` has the ids that each of the recent changes has named.
+ * @type {{count: number, last: Message['resources'][]}}
+ */
+const resourceChanges = { count: 0, last: [] };
 
 /** @param {number} delayMs @param {() => void} step */
 function next(delayMs, step) {
@@ -32,8 +38,31 @@ function next(delayMs, step) {
   timer = setTimeout(step, delayMs);
 }
 
+/** Returns the present point in the series of changes, for `resourcesChangedSince`. */
+export const changeMark = () => resourceChanges.count;
+
+/** Returns the ids, or nothing if they are not all known. @param {number} mark */
+export function resourcesChangedSince(mark) {
+  const { count, last } = resourceChanges;
+  const since = last.slice(last.length - (count - mark));
+  if (state.connection !== 'live' || count - mark > last.length || since.includes(undefined)) {
+    return undefined;
+  }
+  return [...new Set(since.flatMap((ids) => ids ?? []))];
+}
+
 /** @param {Message} message */
-function apply({ type, tx, lists }) {
+function noteResources({ type, lists = [], resources }) {
+  const mayChangeAll = type === 'open' || lists.includes('policy') || lists.includes('kinds');
+  if (!mayChangeAll && !lists.includes('resources')) return;
+  resourceChanges.count++;
+  resourceChanges.last = [...resourceChanges.last, mayChangeAll ? undefined : resources].slice(-50);
+}
+
+/** @param {Message} message */
+function apply(message) {
+  const { type, tx, lists } = message;
+  noteResources(message);
   if (type === 'end') return;
   if (type === 'cut' || type === 'lost') {
     state.connection = type;

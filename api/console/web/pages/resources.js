@@ -19,7 +19,6 @@ import { loadOwners, ownerLinks } from '../shared/resource_owners.js';
 import {
   pastNeedsAdmin,
   pastNotice,
-  readerAt,
   refusedPoint,
   timePicker,
   whyRefused,
@@ -64,7 +63,7 @@ import { loadRemoved } from './resources_removed.js';
 
 export const lists = ['resources', 'kinds'];
 
-/** @typedef {import('../shared/resource_rows.js').Row} Row */
+/** @typedef {import('../shared/resource_rows.js').OwnedRow} Row */
 
 /** @param {Api['KindSummary']} kind */
 const nounOf = ({ kind }) => (kind === ALL_KINDS ? 'resource' : kindName(kind));
@@ -80,10 +79,10 @@ function waitNotes({ waits }, hasMatrix) {
 }
 
 /**
- * @param {Row[]} rows @param {Owners} owners @param {Api['KindSummary']} kind
+ * @param {Row[]} rows @param {Api['KindSummary']} kind
  * @param {Route['query']} query
  */
-function matrix(rows, owners, kind, { show, sort = 'name', as_of: point }) {
+function matrix(rows, kind, { show, sort = 'name', as_of: point }) {
   const hasRoom = !point && matchMedia('(min-width: 1280px)').matches;
   const adapters = kind.adapters.length <= 6 ? kind.adapters : [];
   /** @param {Row} row */
@@ -103,7 +102,7 @@ function matrix(rows, owners, kind, { show, sort = 'name', as_of: point }) {
         kind.kind === ALL_KINDS && { title: 'Kind', cell: (row) => row.kind },
         rows.some((row) => row.owner_references) && {
           title: 'Owner',
-          cell: (row) => ownerLinks(row, owners, point),
+          cell: (row) => ownerLinks(row, row.owners, point),
         },
         {
           title: 'Generation',
@@ -228,7 +227,6 @@ async function loadPast(scope, { q, sort }, point) {
   const list = await searchOf(query)
     .then((search) => loadRows(scope, query, search))
     .catch(refusedPoint);
-  const owners = await loadOwners(list instanceof Error ? [] : list.rows, readerAt(point));
   const nothing = q
     ? noMatch(nounOf(kind), { kind: kind.kind, tenant, as_of: point })
     : empty(`There were no ${pluralName(kind)}.`);
@@ -245,7 +243,7 @@ async function loadPast(scope, { q, sort }, point) {
     search(),
     list instanceof Error
       ? whyRefused(list)
-      : paged(list, list.rows.length ? matrix(list.rows, owners, kind, query) : nothing),
+      : paged(list, list.rows.length ? matrix(list.rows, kind, query) : nothing),
   ];
 }
 
@@ -325,7 +323,7 @@ async function loadPresent(scope, query) {
   ]);
   const { found = kind, list } = result instanceof Error ? { list: result } : result;
   const shown = detail instanceof Error ? [] : (detail?.resource ?? []);
-  const owners = await loadOwners([list instanceof Error ? [] : list.rows, shown].flat());
+  const owners = await loadOwners([shown].flat());
   const nothing = kind.total
     ? noMatch(nounOf(kind), { kind: kind.kind, tenant })
     : noResources(scope);
@@ -337,7 +335,7 @@ async function loadPresent(scope, query) {
     list instanceof Error
       ? mistake(list.message)
       : columns(
-          paged(list, list.rows.length ? matrix(list.rows, owners, kind, query) : nothing),
+          paged(list, list.rows.length ? matrix(list.rows, kind, query) : nothing),
           detail instanceof Error
             ? missingPreview(query.show ?? '')
             : detail && preview(detail, owners),

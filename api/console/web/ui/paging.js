@@ -3,6 +3,7 @@
 import { here } from '../lib/address.js';
 import { find, h } from '../lib/dom.js';
 import { number } from '../lib/format.js';
+import { changeMark } from '../lib/live.js';
 import { refresh, state } from '../lib/state.js';
 
 /** The lists as they were last drawn, by name. @type {Map<string, Paged<unknown>>} */
@@ -33,20 +34,29 @@ function holdBack(list, before) {
  * @param {string} name It tells the lists of one page apart.
  * @param {(limit: number, cursor?: string) => Promise<Batch<Row>>} read
  * @param {(row: Row) => string} keyOf
+ * @param {(old: ReadRows<Row>) => Promise<Batch<Row> | undefined>} [update] It brings the rows of
+ *   a long list up to date, which saves reading them all again. It returns nothing if it cannot.
  */
-export async function loadPaged(name, read, keyOf, step = 50) {
+export async function loadPaged(name, read, keyOf, step = 50, update = undefined) {
   const address = here({ show: '' });
   const drawn = /** @type {Paged<Row> | undefined} */ (remembered.get(name));
   const before = drawn?.address === address ? drawn : undefined;
+  const wanted = before?.wanted ?? step;
+  const mark = changeMark();
+  const old = wanted > step && (state.unasked || before?.isContinued) && before?.read;
+  // New rows would make the list grow without end.
+  const updated = old && old.rows.length <= wanted + step && (await update?.(old));
+  /** @type {ReadRows<Row>} */
+  let all = updated ? { ...old, ...updated, mark } : { rows: [], mark };
+  for (let isFirst = !updated; isFirst || (all.next && all.rows.length < wanted); isFirst = false) {
+    const { rows, next, matched } = await read(Math.min(wanted - all.rows.length, 500), all.next);
+    const keys = new Set(rows.map(keyOf));
+    const earlier = all.rows.filter((row) => !keys.has(keyOf(row)));
+    all = { rows: [...earlier, ...rows], next, matched, edge: rows.at(-1) ?? all.edge, mark };
+  }
+  const { rows, next, matched } = all;
   /** @type {Paged<Row>} */
-  const list = { name, address, rows: [], keyOf, step, wanted: before?.wanted ?? step, held: 0 };
-  do {
-    const { rows, next, matched } = await read(
-      Math.min(list.wanted - list.rows.length, 500),
-      list.next,
-    );
-    Object.assign(list, { rows: [...list.rows, ...rows], next, matched });
-  } while (list.next && list.rows.length < list.wanted);
+  const list = { name, address, rows, next, matched, read: all, keyOf, step, wanted, held: 0 };
   if (before && state.unasked && isReading()) holdBack(list, before.rows);
   return list;
 }
@@ -72,10 +82,12 @@ export function paged(list, content, more = 'Show more') {
   remembered.set(list.name, list);
   const showMore = () => {
     list.wanted += list.step;
+    list.isContinued = true;
     refresh();
   };
   const showNew = () => {
     find('.paged:has(.fresh)')?.scrollIntoView();
+    list.isContinued = true;
     refresh();
   };
   return h(
