@@ -224,6 +224,9 @@ JsonObject ComponentHeaders() {
                                    "`X-Halo-At-Least` and watches.",
                                    false)},
           {kDryRunHeader, header("`true` if the request was a dry run.", false)},
+          {"X-Halo-Hidden-Children",
+           header("In a dry run, how many resources would go too that the caller may not read.",
+                  false)},
           {kFencedHeader, header("`true` if the term in `X-Halo-Fence` has ended.", false)},
           {kHasChildrenHeader,
            header("`true` if the resource is finalizing and still has children. An adapter should "

@@ -240,6 +240,10 @@ JsonObject OperationObject(const projections::Registry& registry,
     }
     for (auto& response : described.responses) {
       response.value().at("headers").as_object()[kDryRunHeader] = Ref("headers", kDryRunHeader);
+      if (operation.method == Method::kDelete) {
+        constexpr char kHidden[] = "X-Halo-Hidden-Children";
+        response.value().at("headers").as_object()[kHidden] = Ref("headers", kHidden);
+      }
     }
   }
   // Who may not is told so before anything else is looked at.
