@@ -4,6 +4,7 @@
 
 #pragma once
 
+#include <atomic>
 #include <charconv>
 #include <csignal>
 #include <cstdint>
@@ -103,15 +104,16 @@ class Gate {
     return store_ != nullptr;
   }
 
+  // It does nothing after Close.
   void Open(const Store& store) {
     const MutexLock lock(mutex_);
-    store_ = &store;
+    store_ = is_closed_ ? nullptr : &store;
   }
-  // Returns whether it was open.
-  bool Close() {
+  void Close() {
     const MutexLock lock(mutex_);
     changed_.SignalAll();
-    return std::exchange(store_, nullptr) != nullptr;
+    store_ = nullptr;
+    is_closed_ = true;
   }
 
   void WaitUntilClosed() {
@@ -137,6 +139,7 @@ class Gate {
   mutable Mutex mutex_;
   CondVar changed_;
   const Store* store_ ABSL_GUARDED_BY(mutex_) = nullptr;
+  bool is_closed_ ABSL_GUARDED_BY(mutex_) = false;
   std::size_t requests_ ABSL_GUARDED_BY(mutex_) = 0;
 };
 
@@ -315,7 +318,7 @@ struct Service {
 // with 503 while it starts or stops. It makes the process ignore SIGPIPE.
 //
 // After a signal it waits for the requests in flight, stops the store, sends the last answers, and
-// destroys the jobs and the store. Store::Open cannot be stopped, so a signal during the start ends
+// destroys the jobs and the store. Store::Open cannot be stopped, so a signal during `open` ends
 // the process at once, with the status 0. Fails as Listen, `open` or a job's start does.
 inline absl::Status Run(const Service& service) {
   if (!service.open || !service.handler) {
@@ -329,6 +332,7 @@ inline absl::Status Run(const Service& service) {
   url << "http://" << acceptor.local_endpoint();
   boost::asio::signal_set signals(loop, SIGINT, SIGTERM);
   std::unique_ptr<Store> store;
+  std::atomic<bool> has_store = false;
   const internal::Site site = {
       [&](const Request& request) { return service.handler(*store, request); }, service.metrics,
       service.max_body_bytes, true};
@@ -340,19 +344,21 @@ inline absl::Status Run(const Service& service) {
   };
   std::vector<std::unique_ptr<Job>> jobs;
 
-  signals.async_wait([&site](const boost::system::error_code& /*error*/, int /*signal*/) {
-    if (!site.gate->Close()) {
+  signals.async_wait([&](const boost::system::error_code& /*error*/, int /*signal*/) {
+    site.gate->Close();
+    if (!has_store) {
       std::fflush(nullptr);
       std::_Exit(EXIT_SUCCESS);
     }
   });
   boost::asio::co_spawn(loop, internal::Accept(acceptor, site), boost::asio::detached);
   HALO_ASSIGN_OR_RETURN(store, service.open());
+  has_store = true;
   for (const auto& start : service.jobs) {
     HALO_ASSIGN_OR_RETURN(jobs.emplace_back(), start(*store));
   }
   site.gate->Open(*store);
-  if (service.on_ready) {
+  if (service.on_ready && site.gate->is_open()) {
     service.on_ready(url.str());
   }
 

@@ -264,6 +264,21 @@ TEST_F(RunTest, ALateRequestGetsItsAnswerAndAnOutboxCommitsWhatItHasSent) {
             Position{1});
 }
 
+TEST_F(RunTest, ASignalWhileTheJobsStartEndsThemInOrder) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  service.jobs = {[this](Store& store) {
+    std::raise(SIGTERM);
+    StatusOf("/healthz");  // The event loop takes the signal before this request.
+    return store.RunAsLeader("idle", [](Term&) { return absl::OkStatus(); });
+  }};
+  const auto run = [this] {
+    const bool has_returned = beast::Run(service).ok() && !is_ready;
+    std::filesystem::remove_all(directory->path());
+    std::_Exit(has_returned ? 7 : 1);
+  };
+  EXPECT_EXIT(run(), testing::ExitedWithCode(7), "");
+}
+
 TEST_F(RunTest, ARequestThatNeverEndsLosesItsConnection) {
   service.give_up_after = std::chrono::milliseconds(10);
   EXPECT_EQ(StatusThroughSignal([] {}), 0);

@@ -52,21 +52,23 @@ bool EventMarks::IsSent(const Reader& state, const Stream& stream, Position even
   return state.Find(CheckpointTable(), KeyOfSent(stream, event)) != nullptr;
 }
 
-bool EventMarks::IsEmpty(const Reader& state) const {
-  return std::ranges::all_of(stored_.streams, [&](const Stream& stream) {
-    return state.CountPrefix(CheckpointTable(), PrefixOf(stream)) == 0;
-  });
+std::uint64_t EventMarks::CountOfKind(const Reader& state, std::string_view kind) const {
+  std::uint64_t count = 0;
+  for (const Stream& stream : stored_.streams) {
+    count += state.CountPrefix(CheckpointTable(), PrefixOf(stream, kind));
+  }
+  return count;
 }
 
 JobCursor EventMarks::CursorIn(const Reader& state) const {
-  JobCursor retry;
+  JobCursor retry = {.after = {}, .base = stored_.Get(state)};
   for (const Stream& stream : stored_.streams) {
     if (const Checkpoint* after = state.Find(CheckpointTable(), PrefixOf(stream, kRetryMark))) {
       retry.after.Set(stream.id(), *after);
       retry.is_retry = true;
     }
   }
-  return retry.is_retry ? retry : JobCursor{stored_.Get(state)};
+  return retry.is_retry ? retry : JobCursor{retry.base};
 }
 
 // What an outbox has sent when somebody asks for a retry is still committed.
@@ -133,7 +135,7 @@ void EventMarks::RemoveSent(const Reader& state, const Stream& stream, Position 
 absl::Status EventMarks::Settle(ViewReader& state, JobCursor cursor,
                                 std::span<const Settlement> events, std::size_t passed,
                                 const std::optional<EventLog>& log) const {
-  const bool has_marks = !IsEmpty(state);
+  const bool has_marks = Count(state) > 0;
   Changes changes;
   for (std::size_t i = 0; i < events.size(); ++i) {
     const Record& event = *events[i].event;
@@ -194,11 +196,7 @@ std::string EventMarks::FindParked(const Reader& state, const Stream& stream,
 }
 
 std::uint64_t EventMarks::CountParked(const Reader& state) const {
-  std::uint64_t count = 0;
-  for (const Stream& stream : stored_.streams) {
-    count += state.CountPrefix(CheckpointTable(), PrefixOf(stream, kParkedMark));
-  }
-  return count;
+  return CountOfKind(state, kParkedMark);
 }
 
 Changes EventMarks::BeginRetry() const {
@@ -240,18 +238,19 @@ std::vector<std::string> JobsWithMarks(const Reader& state, const Stream& stream
   return jobs;
 }
 
+// A retry that was asked for under the new name begins at the start, so its mark stays.
 void MoveSomeMarks(const Reader& state, const std::string& from, const std::string& to,
                    Changes& changes) {
   const std::string prefix = PrefixOfMarks(from);
-  state.Scan(
-      CheckpointTable(), {.prefix = prefix}, [&](std::string_view key, const Checkpoint& of) {
-        changes.push_back(CheckpointTable().Remove(std::string(key)));
-        if (!to.empty()) {
-          changes.push_back(
-              CheckpointTable().Put(PrefixOfMarks(to, key.substr(prefix.size())), of.ToString()));
-        }
-        return changes.size() < EventMarks::kEventsOfWrite;
-      });
+  const auto move = [&](std::string_view key, const Checkpoint& mark) {
+    changes.push_back(CheckpointTable().Remove(std::string(key)));
+    const std::string moved = PrefixOfMarks(to, key.substr(prefix.size()));
+    if (!to.empty() && state.Find(CheckpointTable(), moved) == nullptr) {
+      changes.push_back(CheckpointTable().Put(moved, mark.ToString()));
+    }
+    return changes.size() < EventMarks::kEventsOfWrite;
+  };
+  state.Scan(CheckpointTable(), {.prefix = prefix}, move);
 }
 
 }  // namespace engine::inline libhalo

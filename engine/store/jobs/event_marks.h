@@ -29,6 +29,8 @@ struct JobCursor {
 
   MergedCheckpoint after;
   bool is_retry = false;
+  // A retry has the job's checkpoint here, so that a reset or a renaming stops its leader too.
+  MergedCheckpoint base = {};
 };
 
 enum class Fate {
@@ -65,7 +67,7 @@ class EventMarks {
 
   explicit EventMarks(StoredCheckpoint stored) : stored_(std::move(stored)) {}
 
-  bool IsEmpty(const Reader& state) const;
+  std::uint64_t Count(const Reader& state) const { return CountOfKind(state, {}); }
   JobCursor CursorIn(const Reader& state) const;
   bool IsAt(const Reader& state, const JobCursor& cursor) const;
   // Returns kOpen, kBehind or kNoted for an event that follows the cursor.
@@ -88,6 +90,7 @@ class EventMarks {
 
  private:
   std::string PrefixOf(const Stream& stream, std::string_view kind = {}) const;
+  std::uint64_t CountOfKind(const Reader& state, std::string_view kind) const;
   std::string KeyOfParked(const Record& event) const;
   std::string KeyOfSent(const Stream& stream, Position event) const;
   bool IsSent(const Reader& state, const Stream& stream, Position event) const;

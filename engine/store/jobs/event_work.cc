@@ -53,8 +53,8 @@ absl::StatusOr<JobWait> EventWork::Attempt(const View& view, Term& term) {
   if (has_moved) {
     return JobWait();
   }
-  Turn turn{marks_.CursorIn(ViewReader(core().declared(), view)),
-            HistoriesOf(stored_.streams, view), term};
+  const ViewReader seen(core().declared(), view);
+  Turn turn{marks_.CursorIn(seen), HistoriesOf(stored_.streams, view), term, marks_.Count(seen)};
   return Follow(view, turn);
 }
 
@@ -64,18 +64,23 @@ bool EventWork::IsCurrent(const Turn& turn, const ViewReader& state) const {
          GUARD("library.reacts-once", marks_.IsAt(state, turn.cursor));
 }
 
-absl::StatusOr<bool> EventWork::Commit(const Turn& turn, Take take) const {
+absl::StatusOr<bool> EventWork::Commit(Turn& turn, Take take) const {
   std::optional<Settled> settled;
+  std::optional<std::uint64_t> marks;
   const auto body = [&](ViewReader& state) -> absl::Status {
     settled.reset();
     // A paused outbox still notes what it has sent.
     if (!IsCurrent(turn, state) || (!is_outbox_ && IsPausedIn(state.view()))) {
       return absl::OkStatus();
     }
+    const bool are_marks_known = turn.marks == marks_.Count(state);
     ASSIGN_OR_RETURN(settled, take(state));
-    return settled->events.empty() ? absl::OkStatus()
-                                   : marks_.Settle(state, turn.cursor, settled->events,
-                                                   settled->passed, options().parked);
+    if (!settled->events.empty()) {
+      RETURN_IF_ERROR(
+          marks_.Settle(state, turn.cursor, settled->events, settled->passed, options().parked));
+    }
+    marks = are_marks_known ? std::optional(marks_.Count(state)) : std::nullopt;
+    return absl::OkStatus();
   };
   WriteOptions fenced = {.fence = turn.term.fence(), .timeout = kJobWriteTimeout};
   absl::Status status = CommitWrite(core(), body, fenced).status();
@@ -88,6 +93,7 @@ absl::StatusOr<bool> EventWork::Commit(const Turn& turn, Take take) const {
   if (!settled) {
     return false;
   }
+  turn.marks = marks;
   for (const Settlement& one : settled->events) {
     if (one.fate == Fate::kFailed) {
       Log(Severity::kWarning, "a job has parked an event",
@@ -99,15 +105,17 @@ absl::StatusOr<bool> EventWork::Commit(const Turn& turn, Take take) const {
   return true;
 }
 
-// A restore, ResetJob or RetryParked can move the cursor and leave the events as they are.
+// A restore or an operator can change the cursor or the marks, and leave the events as they are.
 JobWait EventWork::WaitForNews(const View& view, const Turn& turn, Duration longest) const {
-  const auto has_news = [this, cursor = turn.cursor, ends = EndsIn(view)](const View& later) {
-    return EndsIn(later) != ends || marks_.CursorIn(ViewReader(core().declared(), later)) != cursor;
+  const auto has_news = [this, cursor = turn.cursor, marks = turn.marks,
+                         ends = EndsIn(view)](const View& later) {
+    const ViewReader seen(core().declared(), later);
+    return EndsIn(later) != ends || marks_.CursorIn(seen) != cursor || marks != marks_.Count(seen);
   };
   return {longest, has_news, stored_.streams};
 }
 
-absl::StatusOr<JobWait> EventWork::ReachEnd(const View& view, const Turn& turn) {
+absl::StatusOr<JobWait> EventWork::ReachEnd(const View& view, Turn& turn) {
   if (!turn.cursor.is_retry) {
     return WaitForNews(view, turn, kLongestIdleWait);
   }

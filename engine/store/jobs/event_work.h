@@ -31,6 +31,8 @@ class EventWork : public RetriedWork {
     JobCursor cursor;
     std::vector<std::uint64_t> histories;
     Term& term;
+    // The job has so many marks, unless somebody else has changed them. Commit keeps this current.
+    std::optional<std::uint64_t> marks;
   };
   // It is the first `passed` events that the cursor passes.
   struct Settled {
@@ -48,10 +50,6 @@ class EventWork : public RetriedWork {
   const StoredCheckpoint& stored() const { return stored_; }
   const EventMarks& marks() const { return marks_; }
   MergedCheckpoint EndsIn(const View& view) const;
-  // Returns after how many failures an event is parked, or 0 for never.
-  int FailuresToPark(const JobCursor& cursor) const {
-    return cursor.is_retry ? 1 : options().park_after;
-  }
 
   // Works as UnhandledEvents::After.
   absl::StatusOr<const std::vector<Record>*> EventsAfter(const JobCursor& cursor,
@@ -60,11 +58,11 @@ class EventWork : public RetriedWork {
   }
   // Commits what `take` adds and returns. The events were read without the lock. If they are
   // outdated, it commits nothing and returns false, and others replace them.
-  absl::StatusOr<bool> Commit(const Turn& turn, Take take) const;
-  // Returns a wait that ends early once there are new events, or the cursor has been moved.
+  absl::StatusOr<bool> Commit(Turn& turn, Take take) const;
+  // Returns a wait that ends early once there are new events, or the job has been moved.
   JobWait WaitForNews(const View& view, const Turn& turn, Duration longest) const;
   // Call it when no event follows the cursor. It ends a retry, and otherwise waits for news.
-  absl::StatusOr<JobWait> ReachEnd(const View& view, const Turn& turn);
+  absl::StatusOr<JobWait> ReachEnd(const View& view, Turn& turn);
 
  private:
   MergedCheckpoint PlaceIn(const View& view) const final;

@@ -60,36 +60,40 @@ class ParallelOutbox final : public EventWork {
 
   void BeginTerm() override {
     EventWork::BeginTerm();
-    is_new_term_ = true;
+    window_->Restart(window_->cursor(), /*is_same_history=*/true);
   }
 
  private:
   absl::Status status() const override {
-    const auto [event, failure] = window_.FirstFailure();
+    const auto [event, failure] = window_->FirstFailure();
     return event == nullptr ? failure : FailureAt(stored().Describe(*event), failure);
   }
 
   bool GivesUpLease() override {
-    const bool gives_up = window_.should_hand_over();
+    const bool gives_up = window_->should_hand_over();
     if (gives_up) {
-      window_.NoteHandedOver();
+      window_->NoteHandedOver();
     }
     return gives_up;
   }
 
   absl::StatusOr<JobWait> Follow(const View& view, Turn& turn) override {
     const bool is_same_history = std::exchange(histories_, turn.histories) == turn.histories;
-    if (std::exchange(is_new_term_, false) || !is_same_history || window_.cursor() != turn.cursor) {
-      window_.Restart(turn.cursor, is_same_history);
+    SendWindow* const window = turn.cursor.is_retry ? &of_retry_ : &of_streams_;
+    const bool is_same_window = std::exchange(window_, window) == window;
+    if (!is_same_history || !is_same_window || window_->cursor() != turn.cursor ||
+        GUARD_AGAINST("library.window-follows-marks", marks_of_window_ != turn.marks)) {
+      window_->Restart(turn.cursor, is_same_history);
     }
+    marks_of_window_ = turn.marks;
     read_to_.reset();
     RETURN_IF_ERROR(Fill(view));
-    if (window_.is_empty()) {
+    if (window_->is_empty()) {
       return ReachEnd(view, turn);
     }
     std::size_t passed = 0;
-    if (const Duration left = window_.next_start().Remaining();
-        left > Duration::zero() && window_.NextCommit(passed).empty()) {
+    if (const Duration left = window_->next_start().Remaining();
+        left > Duration::zero() && window_->NextCommit(passed).empty()) {
       return WaitForNews(view, turn, std::min(left, kJobErrorLifetime / 4));
     }
     Senders senders(core(), send_, turn.term, options().parallel_keys);
@@ -98,17 +102,19 @@ class ParallelOutbox final : public EventWork {
       TakeResults(senders, turn, Deadline::Infinite());
     }
     status.Update(CommitSettled(turn));
+    marks_of_window_ = turn.marks;
     RETURN_IF_ERROR(status);
     return JobWait();
   }
 
   absl::Status Fill(const View& view) {
     const ViewReader seen(core().declared(), view);
-    while (window_.has_room() && read_to_ != EndsIn(view)) {
-      ASSIGN_OR_RETURN(const std::vector<Record>* events, EventsAfter(window_.end(), view));
-      const bool has_marks = !marks().IsEmpty(seen);
+    while (window_->has_room() && read_to_ != EndsIn(view)) {
+      ASSIGN_OR_RETURN(const std::vector<Record>* events, EventsAfter(window_->end(), view));
+      const bool has_marks = marks().Count(seen) > 0;
       for (const Record& event : *events) {
-        window_.Add(event, has_marks ? marks().FateOf(seen, window_.cursor(), event) : Fate::kOpen);
+        window_->Add(event,
+                     has_marks ? marks().FateOf(seen, window_->cursor(), event) : Fate::kOpen);
       }
       if (events->empty()) {
         read_to_ = EndsIn(view);
@@ -118,9 +124,10 @@ class ParallelOutbox final : public EventWork {
   }
 
   bool MayGoOn(const View& view, const Turn& turn) const {
-    return turn.term.valid() && !window_.should_hand_over() && CheckHealthy(view).ok() &&
+    const ViewReader seen(core().declared(), view);
+    return turn.term.valid() && !window_->should_hand_over() && CheckHealthy(view).ok() &&
            HistoriesOf(stored().streams, view) == turn.histories &&
-           marks().CursorIn(ViewReader(core().declared(), view)) == turn.cursor &&
+           marks().CursorIn(seen) == turn.cursor && turn.marks == marks().Count(seen) &&
            !IsPausedIn(view) && core().restore_watch().CheckJobMayRun(fires_timers()).ok();
   }
 
@@ -128,15 +135,15 @@ class ParallelOutbox final : public EventWork {
     Deadline next_commit = Deadline::After(kSendingTime);
     for (ViewPtr view; MayGoOn(*(view = core().runtime().main().Last()), turn);) {
       RETURN_IF_ERROR(Fill(*view));
-      while (const std::optional<std::uint64_t> number = window_.Start()) {
-        senders.Start(*number, window_.EventOf(*number));
+      while (const std::optional<std::uint64_t> number = window_->Start()) {
+        senders.Start(*number, window_->EventOf(*number));
       }
       if (senders.is_idle()) {
         break;
       }
       core().runtime().WantWakeUps();
       TakeResults(senders, turn, Deadline::After(kNewsInterval));
-      if (next_commit.HasPassed() || window_.uncommitted() >= EventMarks::kEventsOfWrite) {
+      if (next_commit.HasPassed() || window_->uncommitted() >= EventMarks::kEventsOfWrite) {
         RETURN_IF_ERROR(CommitSettled(turn));
         ReportStatus(turn.term);
         next_commit = Deadline::After(kSendingTime);
@@ -149,7 +156,7 @@ class ParallelOutbox final : public EventWork {
   void TakeResults(Senders& senders, const Turn& turn, Deadline deadline) {
     for (const auto& [number, result] : senders.Take(deadline)) {
       if (result.ok() || turn.term.valid()) {
-        window_.Finish(number, result, FailuresToPark(turn.cursor));
+        window_->Finish(number, result, turn.cursor.is_retry ? 1 : options().park_after);
       }
     }
   }
@@ -157,7 +164,7 @@ class ParallelOutbox final : public EventWork {
   absl::Status CommitSettled(Turn& turn) {
     while (true) {
       Settled settled;
-      settled.events = window_.NextCommit(settled.passed);
+      settled.events = window_->NextCommit(settled.passed);
       if (settled.events.empty()) {
         return absl::OkStatus();
       }
@@ -166,16 +173,20 @@ class ParallelOutbox final : public EventWork {
       if (!is_committed) {
         return absl::OkStatus();
       }
-      window_.NoteCommitted();
-      turn.cursor = window_.cursor();
+      window_->NoteCommitted();
+      turn.cursor = window_->cursor();
     }
   }
 
   const Store::SendOne send_;
-  SendWindow window_{options()};
+  // With a window of its own, a retry leaves the other events' counts of failures as they are.
+  SendWindow of_streams_{options()};
+  SendWindow of_retry_{options()};
+  SendWindow* window_ = &of_streams_;
+  // If the job has another number of marks, somebody has skipped an event or reset the job.
+  std::optional<std::uint64_t> marks_of_window_;
   std::vector<std::uint64_t> histories_;
   std::optional<MergedCheckpoint> read_to_;  // With these ends, no event follows the window.
-  bool is_new_term_ = false;
 };
 
 }  // namespace

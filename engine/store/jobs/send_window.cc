@@ -19,7 +19,8 @@ void SendWindow::Restart(const JobCursor& cursor, bool is_same_history) {
     held_until_ = Deadline::After({});
   }
   earlier_lanes_ = std::exchange(lanes_, {});
-  cursor_ = end_ = cursor;
+  end_ = cursor;
+  cursor_ = end_;
   slots_.clear();
   bytes_ = uncommitted_ = 0;
   open_.clear();

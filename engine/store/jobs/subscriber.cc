@@ -1,5 +1,8 @@
 #include "engine/store/jobs/subscriber.h"
 
+#include <map>
+#include <set>
+
 #include "engine/base/guard.h"
 #include "engine/tables/metadata_log.h"
 #include "engine/tables/unique_indexes.h"
@@ -15,18 +18,27 @@ struct Handled {
   std::vector<Fate> fates = {};
   absl::Status failure = {};
   bool is_of_one_event = true;  // Otherwise a page has failed.
+  // These two tell of the failed events among `fates`. The first is by their indexes.
+  std::map<std::size_t, absl::Status> whys = {};
+  std::set<std::string> failed_keys = {};
+
+  void Park(const Record& event, const absl::Status& why) {
+    whys[fates.size()] = why;
+    fates.push_back(Fate::kFailed);
+    if (!event.key.empty()) {
+      failed_keys.insert(event.key);
+    }
+  }
 };
 
 // The function has failed this event so many times in a row.
 struct Refusals {
-  bool IsOf(const Record& event, const JobCursor& cursor) const {
-    return event.stream == stream && Checkpoint::After(event) == after &&
-           cursor.is_retry == is_retry;
+  bool IsOf(const Record& event) const {
+    return event.stream == stream && Checkpoint::After(event) == after;
   }
 
   StreamId stream = StreamId::kInvalid;
   Checkpoint after = {};
-  bool is_retry = false;
   int count = 0;
   absl::Status last = {};
 };
@@ -40,9 +52,15 @@ class Subscriber final : public EventWork {
  private:
   // The events that follow the turn's cursor.
   struct Page {
-    const Turn& turn;
+    bool is_retry() const { return turn.cursor.is_retry; }
+    bool has_marks() const { return turn.marks != 0; }
+    // A retry tries each event once, unless the receiver has named a pause or the term has ended.
+    bool StaysParkedAfter(const absl::Status& failure) const {
+      return is_retry() && !NamesPause(failure) && turn.term.valid();
+    }
+
+    Turn& turn;
     const std::vector<Record>& events;
-    bool has_marks;
   };
 
   absl::StatusOr<JobWait> Follow(const View& view, Turn& turn) override {
@@ -51,22 +69,25 @@ class Subscriber final : public EventWork {
       return ReachEnd(view, turn);
     }
     const ViewReader seen(core().declared(), view);
-    const Page page{turn, *events, !marks().IsEmpty(seen)};
+    const Page page{turn, *events};
     RETURN_IF_ERROR(MustPark(page, events->front()) ? Park(page) : Handle(page, seen));
     return JobWait();
   }
 
   Fate FateOf(const Page& page, const Record& event, const Reader& state) const {
-    return page.has_marks ? marks().FateOf(state, page.turn.cursor, event) : Fate::kOpen;
+    return page.has_marks() ? marks().FateOf(state, page.turn.cursor, event) : Fate::kOpen;
   }
 
-  static Settled SettledBy(const Page& page, const std::vector<Fate>& fates) {
-    Settled settled{.events = {}, .passed = fates.size()};
+  static Settled SettledBy(const Page& page, const Handled& handled) {
+    Settled settled{.events = {}, .passed = handled.fates.size()};
     MergedCheckpoint place = page.turn.cursor.after;
-    for (std::size_t i = 0; i < fates.size(); ++i) {
+    for (std::size_t i = 0; i < handled.fates.size(); ++i) {
       const Record& event = page.events[i];
-      settled.events.push_back({&event, place.Of(event.stream), fates[i]});
+      settled.events.push_back({&event, place.Of(event.stream), handled.fates[i]});
       place.Pass(event);
+    }
+    for (const auto& [i, why] : handled.whys) {
+      settled.events[i].why = why;
     }
     return settled;
   }
@@ -80,7 +101,7 @@ class Subscriber final : public EventWork {
       if (function_.react) {
         ASSIGN_OR_RETURN(handled, ReactTo(page, state));
       }
-      return SettledBy(page, handled.fates);
+      return SettledBy(page, handled);
     };
     if (function_.react || !handled.fates.empty()) {
       RETURN_IF_ERROR(Commit(page.turn, take).status());
@@ -92,10 +113,9 @@ class Subscriber final : public EventWork {
       pace().NoteProgress();
     }
     const Record& event = page.events[handled.fates.size()];
-    if (handled.is_of_one_event && !NamesPause(handled.failure)) {
-      const JobCursor& cursor = page.turn.cursor;
-      refusals_ = {event.stream, Checkpoint::After(event), cursor.is_retry,
-                   refusals_.IsOf(event, cursor) ? refusals_.count + 1 : 1, handled.failure};
+    if (handled.is_of_one_event && !NamesPause(handled.failure) && !page.is_retry()) {
+      refusals_ = {event.stream, Checkpoint::After(event),
+                   refusals_.IsOf(event) ? refusals_.count + 1 : 1, handled.failure};
     }
     const std::string page_of = handled.is_of_one_event ? "" : "the page from ";
     return MustPark(page, event) ? absl::OkStatus()
@@ -103,38 +123,48 @@ class Subscriber final : public EventWork {
   }
 
   bool MustPark(const Page& page, const Record& event) const {
-    const int failures = FailuresToPark(page.turn.cursor);
-    return failures > 0 && refusals_.IsOf(event, page.turn.cursor) &&
-           GUARD("library.parks-late", refusals_.count >= failures);
+    return options().parked && !page.is_retry() && refusals_.IsOf(event) &&
+           GUARD("library.parks-late", refusals_.count >= options().park_after);
   }
 
   absl::Status Park(const Page& page) {
-    Settled parked = SettledBy(page, {Fate::kFailed});
-    parked.events.front().why = refusals_.last;
-    RETURN_IF_ERROR(Commit(page.turn, [&](ViewReader& /*state*/) { return parked; }).status());
+    Handled parked;
+    parked.Park(page.events.front(), refusals_.last);
+    const auto take = [&](ViewReader& /*state*/) { return SettledBy(page, parked); };
+    RETURN_IF_ERROR(Commit(page.turn, take).status());
     refusals_ = {};
     return absl::OkStatus();
   }
 
   // If the function fails, only the events before its first one are settled.
   Handled SendPage(const Page& page, const Reader& seen) {
-    std::vector<Fate> fates;
+    const std::size_t limit = page.is_retry() ? page_of_retry_ : pace().page_limit();
+    Handled handled;
     std::vector<Record> open;
-    for (std::size_t i = 0; i < page.events.size() && open.size() < pace().page_limit(); ++i) {
-      if (fates.emplace_back(FateOf(page, page.events[i], seen)) == Fate::kOpen) {
+    for (std::size_t i = 0; i < page.events.size() && open.size() < limit; ++i) {
+      if (handled.fates.emplace_back(FateOf(page, page.events[i], seen)) == Fate::kOpen) {
         open.push_back(page.events[i]);
       }
     }
     const absl::Status status = RunUserCode(AllowedCalls::kAll, [&] {
       return open.empty() ? absl::OkStatus() : function_.send(open, page.turn.term);
     });
-    if (GUARD("library.outbox", status.ok())) {
-      std::ranges::replace(fates, Fate::kOpen, Fate::kHandled);
-      return {std::move(fates)};
+    if (page.is_retry()) {
+      page_of_retry_ = status.ok() ? std::min(2 * limit, EventMarks::kEventsOfWrite) : 1;
     }
-    pace().NoteFailedPage(open.size());
-    fates.erase(std::ranges::find(fates, Fate::kOpen), fates.end());
-    return {std::move(fates), status, open.size() == 1};
+    if (GUARD("library.outbox", status.ok())) {
+      std::ranges::replace(handled.fates, Fate::kOpen, Fate::kHandled);
+      return handled;
+    }
+    handled.fates.erase(std::ranges::find(handled.fates, Fate::kOpen), handled.fates.end());
+    if (!page.StaysParkedAfter(status)) {
+      pace().NoteFailedPage(open.size());
+      handled.failure = status;
+      handled.is_of_one_event = open.size() == 1;
+    } else if (open.size() == 1) {
+      handled.Park(open.front(), status);
+    }
+    return handled;
   }
 
   Handled SendEach(const Page& page, const Reader& seen) const {
@@ -142,20 +172,26 @@ class Subscriber final : public EventWork {
     Term& term = page.turn.term;
     Handled handled;
     for (const Record& event : page.events) {
-      if (!term.valid() || until.HasPassed()) {
+      if (!term.valid() || until.HasPassed() || !handled.failure.ok()) {
         break;
       }
-      if (const Fate fate = FateOf(page, event, seen); fate != Fate::kOpen) {
+      const Fate fate =
+          GUARD_AGAINST("library.retry-stays-behind", handled.failed_keys.contains(event.key))
+              ? Fate::kBehind
+              : FateOf(page, event, seen);
+      if (fate != Fate::kOpen) {
         handled.fates.push_back(fate);
         continue;
       }
       const absl::Status status =
           RunUserCode(AllowedCalls::kAll, [&] { return function_.send_one(event, term); });
-      if (!GUARD("library.outbox-of-events", status.ok())) {
+      if (GUARD("library.outbox-of-events", status.ok())) {
+        handled.fates.push_back(Fate::kHandled);
+      } else if (page.StaysParkedAfter(status)) {
+        handled.Park(event, status);
+      } else {
         handled.failure = status;
-        break;
       }
-      handled.fates.push_back(Fate::kHandled);
     }
     return handled;
   }
@@ -167,7 +203,7 @@ class Subscriber final : public EventWork {
     std::size_t spare_bytes = kCheckpointBytes * stored().streams.size();
     Handled handled;
     for (const Record& event : page.events) {
-      spare_bytes += page.has_marks ? EventMarks::kBytesOfEvent : 0;
+      spare_bytes += page.has_marks() ? EventMarks::kBytesOfEvent : 0;
       const Fate fate = FateOf(page, event, state);
       absl::Status status;
       if (fate == Fate::kOpen) {
@@ -180,7 +216,11 @@ class Subscriber final : public EventWork {
         return status;
       }
       if (!GUARD("library.skips-no-event", status.ok())) {
-        handled.failure = handled.fates.empty() ? status : absl::OkStatus();
+        if (handled.fates.empty() && page.StaysParkedAfter(status)) {
+          handled.Park(event, status);
+        } else if (handled.fates.empty()) {
+          handled.failure = status;
+        }
         break;
       }
       handled.fates.push_back(fate == Fate::kOpen ? Fate::kHandled : fate);
@@ -202,6 +242,8 @@ class Subscriber final : public EventWork {
 
   const EventFunction function_;
   Refusals refusals_;
+  // Parked events may well fail again, so a retry's pages grow only while they pass.
+  std::size_t page_of_retry_ = 1;
 };
 
 }  // namespace

@@ -121,6 +121,33 @@ TEST_F(ParallelOutboxTest, AResetRepeatsWhatWasSentAheadOfTheCheckpoint) {
   EXPECT_EQ(receiver.received(), (Receiver::ByKey{{"a", {1}}, {"b", {2, 2}}}));
 }
 
+TEST_F(ParallelOutboxTest, ASkipOrAResetCountsWhileAnEarlierEventIsOpen) {
+  const EventLog dead(4, "dead");
+  const auto parking = Store::Open(url, {kAccounts, dead}, options).value();
+  const auto send = [this](const Record& event, Term&) {
+    return event.key == "h" ? RetryAfter({}, absl::UnavailableError("busy"))
+                            : receiver.Receive(event);
+  };
+  JobOptions parks = kFourKeys;
+  parks.longest_pause = std::chrono::milliseconds(50);
+  parks.park_after = 1;
+  parks.parked = dead;
+  receiver.Refuse({2});
+  AppendFor("hx");
+  const auto job = parking->RunOutbox("hook", kAccounts, send, parks).value();
+  ASSERT_TRUE(
+      support::WaitFor([&] { return parking->Health().jobs.at(0).parked == 1; }, support::Soon()));
+  ASSERT_OK(parking->SkipEvent("hook", kAccounts, Position{2}));
+  AppendFor("x");
+  ASSERT_TRUE(AwaitTries(3));
+  EXPECT_EQ(receiver.TriesOf(2), 1);
+
+  const auto is_repeated = [&] {
+    return parking->ResetJob("hook", kAccounts).ok() && receiver.TriesOf(2) > 1;
+  };
+  EXPECT_TRUE(support::WaitFor(is_repeated, support::Soon()));
+}
+
 TEST_F(ParallelOutboxTest, AReceiverThatIsDownGetsOnlyOneKeyOfEachLaneAndAnotherProcessTries) {
   receiver.Refuse({1, 2, 3, 4, 5, 6});
   AppendFor("abcdef");

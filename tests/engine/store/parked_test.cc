@@ -1,5 +1,6 @@
 // Parked events, with each kind of function that a job can have.
 
+#include "engine/store/jobs/event_marks.h"
 #include "engine/store/own_streams.h"
 #include "tests/engine/store/receiver.h"
 
@@ -156,6 +157,24 @@ TEST_P(ParkedTest, AResetHandlesParkedEventsInTheirPlace) {
   EXPECT_EQ(Handled(0), (ByKey{{"a", {1, 1, 2, 3}}}));
 }
 
+TEST_P(ParkedTest, RetriesKeepNoOtherEventFromBeingParked) {
+  receiver.Refuse({1, 2});
+  Append({{"a", 1}});
+  Start();
+  Handled(1);
+  job.reset();
+  job = Run("hook", {.longest_pause = std::chrono::hours(1), .park_after = 4, .parked = dead})
+            .value();
+  Append({{"b", 2}});
+  const auto is_parked_between_retries = [this, tries = 0]() mutable {
+    if (const int now = receiver.TriesOf(2); std::exchange(tries, now) != now) {
+      Retry();
+    }
+    return store->Health().jobs.at(0).parked == 2;
+  };
+  EXPECT_TRUE(support::WaitFor(is_parked_between_retries, support::Soon()));
+}
+
 TEST_P(ParkedTest, ManyFollowTheJobToANewNameAndGoWithIt) {
   receiver.Refuse({0});
   std::vector<int> numbers;
@@ -176,6 +195,19 @@ TEST_P(ParkedTest, ManyFollowTheJobToANewNameAndGoWithIt) {
   ASSERT_OK(store->RemoveJob("post", followed));
   EXPECT_EQ(Marks(), 0U);
   EXPECT_THAT(store->RetryParked("post", followed), StatusIs(StatusCode::kNotFound));
+}
+
+TEST(EventMarksTest, ARenamingEndsTheRetryOfTheFormerName) {
+  const auto store = Store::Open(":memory:", {kAccounts}).value();
+  const StoredCheckpoint stored{"hook", {kAccounts}};
+  const EventMarks marks(stored);
+  ASSERT_OK(Commit(*store, marks.BeginRetry()));
+  const JobCursor retry = *store->Query([&](const Reader& state) { return marks.CursorIn(state); });
+  const auto is_at = [&](const Reader& state) { return marks.IsAt(state, retry); };
+  EXPECT_TRUE(*store->Query(is_at));
+  ASSERT_OK(Commit(*store,
+                   {CheckpointTable().Put(stored.KeyOf(kAccounts), MarkOfRenaming().ToString())}));
+  EXPECT_FALSE(*store->Query(is_at));
 }
 
 std::string NameOfJobKind(const testing::TestParamInfo<JobKind>& kind) {
