@@ -64,8 +64,8 @@ struct CallCase {
 };
 
 std::vector<CallCase> CasesOf(engine::Store& store) {
-  const auto write = [&store](auto done) { store.WriteAsync(CountOne, {}, done); };
-  const auto query = [&store](auto done) { store.QueryAsync(ReadCount, {}, done); };
+  const auto write = [&store](const auto& done) { store.WriteAsync(CountOne, {}, done); };
+  const auto query = [&store](const auto& done) { store.QueryAsync(ReadCount, {}, done); };
   const auto cached = [&store] { OrDie(store.Query(ReadCount, engine::Freshness::kCached)); };
   return {
       {"`Write`", [&store] { return TimeCalls(1, [&] { OrDie(store.Write(CountOne)); }); }, true},

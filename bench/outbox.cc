@@ -11,6 +11,7 @@
 #include "bench/support/figures.h"
 #include "bench/support/or_die.h"
 #include "bench/targets/table.h"
+#include "engine/base/await.h"
 #include "engine/store.h"
 #include "tests/support/postgres.h"
 
