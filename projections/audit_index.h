@@ -36,7 +36,7 @@ struct AuditFilter {
   std::optional<std::string> actor = {};
   std::optional<std::string> action = {};
   std::optional<std::string> target = {};
-  // The action, or its part after the last dot.
+  // The action, or one of the words between its dots.
   std::optional<std::string> verb = {};
   // The target, its part after the last slash, or the detail `name`.
   std::optional<std::string> about = {};

@@ -41,7 +41,7 @@ PARTS = {
     "tsan-library": "test --tsan library",
     **shares("asan-servers", "test --asan servers", 3),
     **shares("tsan-servers", "test --tsan servers", 3),
-    "package": deploy("PackageTest.*", "InstallTest.*", "Image*", "RunbookTest.*"),
+    "package": deploy("PackageTest.*", "InstallTest.*", "LibraryTest.*", "Image*", "RunbookTest.*"),
     "chart": deploy("Chart*"),
     "upgrade": deploy("*UpgradeTest.*", "RollTest.*", "SideBySideTest.*", "UndoBesideTest.*",
                       "LibraryRollTest.*", "ReleasedCommandsTest.*", "SameDecisionsTest.*"),
