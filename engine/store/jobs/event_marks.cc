@@ -71,7 +71,8 @@ JobCursor EventMarks::CursorIn(const Reader& state) const {
   return retry.is_retry ? retry : JobCursor{retry.base};
 }
 
-// What an outbox has sent when somebody asks for a retry is still committed.
+// A cursor in the streams ignores the mark of a retry. So an outbox can still commit the events
+// that it was sending when RetryParked was called, and does not send them again.
 bool EventMarks::IsAt(const Reader& state, const JobCursor& cursor) const {
   return cursor.is_retry ? CursorIn(state) == cursor : stored_.Get(state) == cursor.after;
 }

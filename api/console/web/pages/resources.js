@@ -358,7 +358,7 @@ export async function load({ page, id, query }) {
   if (query.as_of && !may('admin')) return pastNeedsAdmin;
   const [{ kinds }, known] = await Promise.all([get('kinds', { tenant }), loadTenants()]);
   const name = query.kind || (query.wait ? ALL_KINDS : openingKind(kinds)?.kind);
-  // Whoever pastes an id may not know its kind.
+  // A search for an id covers all kinds, because the id does not tell the user its kind.
   const kind = name && kindNamed(kinds, isId(query.q) ? ALL_KINDS : name);
   if (!kind) return () => closedKind({ kinds, tenant, known }, name);
   // With the kind in it, the address opens the same list for everybody, and after every change.
