@@ -7,6 +7,7 @@
 #include "api/cli/doctor/doctor.h"
 #include "api/main/command_flags.h"
 #include "api/main/database_url.h"
+#include "api/main/doctor_values.h"
 #include "api/main/serve_config.h"
 #include "api/main/values.h"
 #include "api/main/variables.h"
@@ -164,6 +165,7 @@ absl::Status DoctorWithSettings(const DoctorFlags& given, Format format, std::os
   }
   engine::SetLogLevel(engine::Severity::kError);  // The report has what the warnings would say.
   DoctorFlags flags = given;
+  InspectChartValues(flags.config);
   TakeSettingsForDoctor(flags);
   return Doctor(flags, format, out);
 }

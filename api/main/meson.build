@@ -22,7 +22,8 @@ halo_server = executable('halo-server', files('halo_server.cc'),
 halo_shadow = executable('halo-shadow', files('halo_shadow.cc'), install: true,
   override_options: quick_to_compile, dependencies: [pch_dep, main_dep, shadow_dep])
 
-halo = executable('halo', files('controller_command.cc', 'doctor.cc', 'halo.cc'),
+halo = executable('halo',
+  files('controller_command.cc', 'doctor.cc', 'doctor_values.cc', 'halo.cc'),
   install: true,
   cpp_args: '-DHALO_VERSION="' + meson.project_version() + '"',
   override_options: quick_to_compile,

@@ -59,6 +59,9 @@ void JudgeConfig(const DoctorConfig& config, Findings& findings) {
                   "Correct it, unless the server has other files, variables or flags. Give its "
                   "flags after `--`.");
   }
+  if (!config.values_file.empty()) {
+    findings.Ok("config", "the chart accepts " + config.values_file);
+  }
   if (!config.path.empty()) {
     findings.Ok("config", config.path + " is valid");
   } else if (config.grant_targets) {
@@ -153,7 +156,7 @@ absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) 
   if (flags.servers.empty() && flags.cert_files.empty() && !has_database &&
       flags.config.refusals.empty() && flags.config.server_flags.empty() &&
       (store.data_dir + flags.policy_dir + flags.portal_config + flags.audit_config +
-       flags.repo_directory + flags.mirror_url_file + flags.config.path)
+       flags.repo_directory + flags.mirror_url_file + flags.config.path + flags.config.values_file)
           .empty()) {
     if (std::error_code error; std::filesystem::exists("halo-data", error)) {
       store.data_dir = "./halo-data";
@@ -199,6 +202,9 @@ absl::Status Doctor(const DoctorFlags& given, Format format, std::ostream& out) 
 void AddDoctorFlags(Command& doctor, DoctorFlags& flags) {
   doctor.Add("--config", &flags.config.path, "the server's configuration file",
              {.variable = "HALO_CONFIG"});
+  doctor.Add("--values", &flags.config.values_file,
+             "the values of a Helm release; the check runs `helm template`");
+  doctor.Add("--chart", &flags.config.chart, "Halo's chart, for --values (deploy/helm/halo)");
   doctor.Add("--server", &flags.servers, "a running server; repeat it for each replica",
              {.one_at_a_time = true, .variable = "HALO_SERVER"});
   doctor.Add("--ca-file", &flags.ca_file, "further CA certificates to trust, in PEM");

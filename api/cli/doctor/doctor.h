@@ -19,8 +19,10 @@ struct GrantTargets {
 struct DoctorConfig {
   std::string path;                       // It names the configuration file, if there is one.
   std::vector<std::string> server_flags;  // They are the command line of `halo-server serve`.
-  std::vector<std::string> refusals;      // No server would start with these settings.
-  std::vector<std::string> doubts;        // They hold unless the server has further flags or files.
+  std::string values_file;                // It has the values of a Helm release.
+  std::string chart = "deploy/helm/halo";
+  std::vector<std::string> refusals;  // No server would start with these settings.
+  std::vector<std::string> doubts;    // They hold unless the server has further flags or files.
   // It is set if the settings were those of a server.
   std::optional<GrantTargets> grant_targets;
 };

@@ -173,6 +173,9 @@ absl::StatusOr<std::string> RunProgram(const std::string& directory, std::vector
   // A server that is process 1 inherits the children of the program.
   while (waitpid(-child, nullptr, stopped.ok() ? WNOHANG : 0) > 0) {
   }
+  if (extras.errors != nullptr) {
+    *extras.errors = CapturedText(setup.err);
+  }
   if (!stopped.ok()) {
     return absl::Status(stopped.code(),
                         CommandLabel(argv) + " was stopped: " + engine::MessageOf(stopped));

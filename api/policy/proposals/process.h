@@ -1,4 +1,4 @@
-// Runs git and gh. Thread-safe; blocks until the program ends.
+// Runs git, gh and helm. Thread-safe; blocks until the program ends.
 
 #pragma once
 
@@ -25,6 +25,7 @@ struct Limit {
 struct ProgramExtras {
   std::vector<std::string> variables = {};  // Each is `NAME=VALUE`.
   std::string secret = {};                  // No error shows it.
+  std::string* errors = nullptr;            // It receives the whole standard error, unmasked.
 };
 
 // Runs a program of PATH in `directory` and returns its trimmed output. It gets no shell, terminal,
