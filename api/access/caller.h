@@ -60,6 +60,8 @@ struct Call {
   policy::Current policy = {};
   // The gate that admitted the call; null if Admission::Judge did.
   Gate* gate = nullptr;
+  // The gate may renew a session, with this value for the answer's `Set-Cookie`.
+  std::string renewed_cookie = {};
   // The decoded X-Halo-Reason of a writing request that was admitted.
   std::string reason = {};
   // A Read or a Mutate about resources has the kinds by which it is answered.

@@ -28,7 +28,7 @@ Read ConsoleRead(const Host& host, const Fleet& parts, const std::function<Conso
 }  // namespace
 
 void InstallConsole(Host& host, const Fleet& fleet, policy::Source* policy,
-                    engine::Duration stuck_threshold) {
+                    engine::Duration stuck_threshold, std::chrono::seconds session_ttl) {
   AddConsolePages(host, fleet.portal);
   InstallReplicas(host);
   ChangeFeed& changes = host.Keep<ChangeFeed>(host, policy, fleet.releases);
@@ -55,7 +55,8 @@ void InstallConsole(Host& host, const Fleet& fleet, policy::Source* policy,
       {Method::kGet, "/api/v1/users", Access::kRead, ConsoleRead(host, fleet, WriteUserList),
        Listing::Parameters({"ring"})},
       {Method::kGet, "/api/v1/users/{id}", Access::kRead,
-       ConsoleRead(host, fleet, WriteUserDetail, Read::Lanes::kAuditThenMain),
+       ConsoleRead(host, fleet, std::bind_front(WriteUserDetail, session_ttl),
+                   Read::Lanes::kAuditThenMain),
        KnownParameters{.single = {"posture"}}},
   });
   host.metrics.emplace_back([&changes](Samples& samples) {

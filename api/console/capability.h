@@ -20,7 +20,7 @@ struct ConsoleSetup {
 
 // `policy` is null without a policy directory.
 void InstallConsole(Host& host, const Fleet& fleet, policy::Source* policy,
-                    engine::Duration stuck_threshold);
+                    engine::Duration stuck_threshold, std::chrono::seconds session_ttl);
 void AddSelfServiceRoutes(Host& host, const SharedParts& shared, const ConsoleSetup& setup);
 
 }  // namespace api

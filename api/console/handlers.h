@@ -40,7 +40,8 @@ absl::Status WriteBacklog(engine::Duration stuck_threshold, const ConsoleCall& c
 ConsoleWriter WriteTenants;
 // users.cc
 ConsoleWriter WriteUserList;
-ConsoleWriter WriteUserDetail;
+absl::Status WriteUserDetail(std::chrono::seconds session_ttl, const ConsoleCall& call,
+                             JsonWriter& json);
 // reach.cc. The writer remembers its last count.
 std::function<ConsoleWriter> MakeReachWriter();
 

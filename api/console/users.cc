@@ -4,24 +4,24 @@
 #include "api/control/audit/audit_page.h"
 #include "api/control/devices/owners.h"
 #include "api/control/devices/posture.h"
-#include "api/control/people/sessions.h"
 #include "api/control/requests/items.h"
 #include "api/control/requests/review.h"
 #include "api/control/tokens/revocations.h"
 #include "api/identity/user_id.h"
 #include "api/policy/group_order.h"
 #include "engine/base/guard.h"
+#include "projections/people/sessions.h"
 #include "projections/scim/directory.h"
 
 namespace api {
 namespace {
 
 constexpr std::size_t kLoginsShown = 50;
-constexpr std::int64_t kSessionMicros = std::chrono::microseconds(kSessionLifetime).count();
 
 // The audit's index knows exact spellings only. The empty one stands for anybody's newest logins.
 absl::Status WriteLoginsAfter(const ConsoleCall& call, const std::string& user,
-                              engine::Timestamp after, bool is_known, JsonWriter& json) {
+                              engine::Timestamp after, std::chrono::microseconds ttl, bool is_known,
+                              JsonWriter& json) {
   policy::NameSet spellings{"", user, std::string(call.request.PathParameter("id"))};
   for (const schemas::Device* device : call.fleet.devices->OfUser(user)) {
     spellings.insert(device->user()->str());
@@ -53,7 +53,7 @@ absl::Status WriteLoginsAfter(const ConsoleCall& call, const std::string& user,
   json.Key("logins").BeginArray();
   for (const auto& [seq, login] : logins) {
     json.BeginObject().Key("at").String(engine::FormatTimestamp(login.time));
-    json.Key("expiresAt").String(engine::FormatTimestamp({login.time.micros + kSessionMicros}));
+    json.Key("expiresAt").String(engine::FormatTimestamp({login.time.micros + ttl.count()}));
     json.Key("ip").String(login.what.ip).EndObject();
   }
   WriteIfSet("error", damage, json.EndArray());
@@ -72,16 +72,17 @@ bool MayHaveRecordsOf(const ConsoleCall& call, const std::string& user) {
          !(*requests)->NewestFirst(user).empty();
 }
 
-absl::Status WriteUserSessions(const ConsoleCall& call, const std::string& user, JsonWriter& json) {
+absl::Status WriteUserSessions(const ConsoleCall& call, const std::string& user,
+                               std::chrono::microseconds ttl, JsonWriter& json) {
   ASSIGN_OR_RETURN(const auto* ended, engine::ImageIn<projections::SessionRevocations>(call.view));
-  engine::Timestamp after{call.now.micros - kSessionMicros};
+  engine::Timestamp after{call.now.micros - ttl.count()};
   json.BeginObject();
   if (const auto* last = ended->Lookup<projections::SessionRevocationTable>(user)) {
     after = std::max(after, {last->table().at()});
     json.Key("revokedAt").String(engine::FormatTimestamp({last->table().at()}));
     json.Key("revokedBy").String(schemas::Text(last->table().by()));
   }
-  RETURN_IF_ERROR(WriteLoginsAfter(call, user, after, MayHaveRecordsOf(call, user), json));
+  RETURN_IF_ERROR(WriteLoginsAfter(call, user, after, ttl, MayHaveRecordsOf(call, user), json));
   json.EndObject();
   return absl::OkStatus();
 }
@@ -131,7 +132,8 @@ absl::Status WriteUserList(const ConsoleCall& call, JsonWriter& json) {
   return absl::OkStatus();
 }
 
-absl::Status WriteUserDetail(const ConsoleCall& call, JsonWriter& json) {
+absl::Status WriteUserDetail(std::chrono::seconds session_ttl, const ConsoleCall& call,
+                             JsonWriter& json) {
   const Caller& caller = call.admitted.caller;
   const std::string user = CanonicalUser(call.request.PathParameter("id"));
   const auto owners = OwnersOfDevices(call.fleet.devices->OfUser(user), call.fleet, call.now);
@@ -152,7 +154,7 @@ absl::Status WriteUserDetail(const ConsoleCall& call, JsonWriter& json) {
     json.EndArray();
   }
   if (GUARD("user.sessions", caller.May(Access::kAudit))) {
-    RETURN_IF_ERROR(WriteUserSessions(call, user, json.Key("sessions")));
+    RETURN_IF_ERROR(WriteUserSessions(call, user, session_ttl, json.Key("sessions")));
   }
   if (GUARD("user.revocations", caller.May(Access::kAdmin))) {
     ASSIGN_OR_RETURN(const JsonValue revocation,

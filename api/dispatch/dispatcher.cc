@@ -127,6 +127,9 @@ void Dispatcher::HandOver(const JobPtr& job) {
   const Route& route = *job->route;
   const Request& request = job->request();
   parking_.Identify(route.access, job->call, job->responder);
+  if (const std::string& cookie = job->call.renewed_cookie; !cookie.empty()) {
+    job->responder = WithHeader("Set-Cookie", cookie, std::move(job->responder));
+  }
   // The query and most headers of such a request are meant for another server.
   if (std::holds_alternative<ProvenRead>(route.action) &&
       GUARD_AGAINST("check.foreign-query", route.method == kAnyMethod)) {

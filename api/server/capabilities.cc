@@ -65,7 +65,8 @@ absl::StatusOr<policy::Watcher*> InstallCapabilities(const Capabilities& setting
        .has_registry = releases != nullptr,
        .signs_credentials = get<TokensCapability>(settings).workload_key.has_value(),
        .exports_audit = !exports.config.sinks.empty() || exports.signing_key.has_value()});
-  InstallConsole(host, fleet, policy, get<ResourcesCapability>(settings).stuck_threshold);
+  InstallConsole(host, fleet, policy, get<ResourcesCapability>(settings).stuck_threshold,
+                 people.session_limits.ttl);
 
   get<ResourcesCapability>(settings).Install(host);
   get<FeedCapability>(settings).Install(host);

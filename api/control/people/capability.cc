@@ -1,5 +1,6 @@
 #include "api/control/people/capability.h"
 
+#include "api/common/amounts.h"
 #include "api/common/json.h"
 #include "api/control/people/claims.h"
 #include "api/control/people/gate.h"
@@ -27,6 +28,22 @@ Response ShowCapabilities(bool has_kill_key, const Call& call) {
                                     {"permissions", JsonTexts(PermissionNames(call.caller))}}));
 }
 
+absl::Status SetSessionTtl(SessionLimits& limits, const std::string& text) {
+  limits.ttl = floor<std::chrono::seconds>(ParseDaysOrDuration(text).value_or(engine::Duration()));
+  return limits.ttl >= std::chrono::minutes(5) && limits.ttl <= std::chrono::days(7)
+             ? absl::OkStatus()
+             : absl::InvalidArgumentError("must be a duration from 5m to 7d");
+}
+
+absl::Status SetSessionIdleTimeout(SessionLimits& limits, const std::string& text) {
+  const std::optional<engine::Duration> timeout = ParseDelay(text);
+  if (!timeout || (*timeout > engine::Duration() && *timeout < std::chrono::minutes(1))) {
+    return absl::InvalidArgumentError("must be a duration of at least 1m, or 0 for no limit");
+  }
+  limits.idle_timeout = floor<std::chrono::seconds>(*timeout);
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 std::vector<Flag> PeopleCapability::Flags() {
@@ -43,6 +60,12 @@ std::vector<Flag> PeopleCapability::Flags() {
                      "must list viewer, operator, approver, auditor or admin");
   };
   return {
+      {{"session-ttl", "", "halo.session_ttl", "DURATION",
+        "how long a session lasts from its login; 5m to 7d (12h)"},
+       std::bind_front(SetSessionTtl, std::ref(session_limits))},
+      {{"session-idle-timeout", "", "halo.session_idle_timeout", "DURATION",
+        "end a browser's session after this time without a request; 0 is never (1h)"},
+       std::bind_front(SetSessionIdleTimeout, std::ref(session_limits))},
       {{"dev-insecure-user", "", "", "NAME",
         "for development: switch login off and act as this user"},
        TextTo(dev_user)},
@@ -62,7 +85,8 @@ const Sessions& PeopleCapability::Install(Host& host, const SharedParts& shared,
     engine::Log(engine::Severity::kWarning, "--dev-insecure-user switches login off",
                 {{"user", dev_user}});
   }
-  const auto& sessions = host.Keep<Sessions>(host, shared.portal, shared.provisioning);
+  const auto& sessions =
+      host.Keep<Sessions>(host, shared.portal, shared.provisioning, session_limits);
   host.admission.AddGate(
       host.Keep<PeopleGate>(*this, sessions, host.admission, shared.authorizer, policy));
   const LoginParts parts{host, shared, sessions};

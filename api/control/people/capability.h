@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <vector>
 
@@ -12,7 +13,13 @@ namespace api {
 class Sessions;
 struct SharedParts;
 
+struct SessionLimits {
+  std::chrono::seconds ttl = std::chrono::hours(12);
+  std::chrono::seconds idle_timeout = std::chrono::hours(1);  // Zero is no limit.
+};
+
 struct PeopleCapability {
+  SessionLimits session_limits;
   // If `dev_user` is not empty, every request without a token acts as that user.
   std::string dev_user;
   std::vector<std::string> dev_groups;

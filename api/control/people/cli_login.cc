@@ -145,14 +145,14 @@ class CliLogin {
       return RefuseCode(call, login.status());
     }
     const std::string address = TextAt(*login, "address");
-    const Cookie session = parts_.sessions.Open(SessionIn(call)).value_or(Cookie());
     return CliLoginAnswer(
         {{"host", TextAt(*login, "host")},
          {"address", address},
          {"sameAddress",
           GUARD("cli-login.address", ClientKey(address) == ClientKey(call.caller.address))},
          {"startedAt", TextAt(*login, "startedAt")},
-         {"sessionEndsAt", engine::FormatTimestamp({session.expires_seconds * 1'000'000})}});
+         {"sessionEndsAt",
+          engine::FormatTimestamp({SessionOf(call).expires_seconds * 1'000'000})}});
   }
 
   // The command gets this very session. A new one would let a session renew itself for ever,
@@ -173,16 +173,17 @@ class CliLogin {
       return LoginUnavailable(call, audited);
     }
     const std::string row = TextAt(*login, "row");
-    const std::string answer = GUARD("cli-login.confirmed", confirms)
-                                   ? SessionSeal().Close(row, SessionIn(call))
-                                   : kCliDenied;
+    const std::string answer =
+        GUARD("cli-login.confirmed", confirms)
+            ? SessionSeal().Close(row, parts_.sessions.WithoutIdleLimit(SessionOf(call)))
+            : kCliDenied;
     const absl::Status stored = rows_.Put(row, answer, kCliAnswerLifetime, deadline);
     return stored.ok() ? NoContent() : LoginUnavailable(call, stored);
   }
 
  private:
-  static std::string_view SessionIn(const Call& call) {
-    return CookieIn(*call.request, kSessionCookie);
+  Cookie SessionOf(const Call& call) const {
+    return parts_.sessions.Open(CookieIn(*call.request, kSessionCookie)).value_or(Cookie());
   }
 
   // The store does not have this key, so its readers get no session.

@@ -43,6 +43,9 @@ std::string CookieJson(const Cookie& cookie) {
   if (cookie.issued_nanos != 0) {
     json.Key("t").Int(cookie.issued_nanos);
   }
+  if (cookie.last_seen_seconds != 0) {
+    json.Key("l").Int(cookie.last_seen_seconds);
+  }
   json.Key("e").Int(cookie.expires_seconds);
   if (cookie.generation) {
     json.Key("r").Int(*cookie.generation);
@@ -82,7 +85,7 @@ std::optional<Cookie> OpenCookie(std::string_view value, std::string_view key,
     const std::int64_t* found = ValueAt(json, name).if_int64();
     return found == nullptr ? std::nullopt : std::optional(*found);
   };
-  if (!GUARD("cookie.expiry", number("e") >= now.micros / 1'000'000)) {
+  if (!GUARD("cookie.expiry", number("e") >= now.micros / 1'000'000) || !text("b").empty()) {
     return std::nullopt;
   }
   return Cookie{.user = text("s"),
@@ -92,6 +95,7 @@ std::optional<Cookie> OpenCookie(std::string_view value, std::string_view key,
                 .verifier = text("v"),
                 .groups_key = text("i"),
                 .issued_nanos = number("t").value_or(0),
+                .last_seen_seconds = number("l").value_or(0),
                 .expires_seconds = number("e").value_or(0),
                 .generation = number("r"),
                 .operator_mark = text("o")};

@@ -24,6 +24,7 @@ struct Cookie {
   std::string verifier = {};                    // v
   std::string groups_key = {};                  // i: the store has the groups under this key.
   std::int64_t issued_nanos = 0;                // t
+  std::int64_t last_seen_seconds = 0;           // l: without it, a session is never idle.
   std::int64_t expires_seconds = 0;             // e: the last second in which it is valid.
   std::optional<std::int64_t> generation = {};  // r
   std::string operator_mark = {};  // o: stands for the operator's token that made the session.
@@ -32,7 +33,8 @@ struct Cookie {
 // Returns HMAC-SHA256 in base64url.
 std::string CookieMac(std::string_view key, std::string_view text);
 std::string SealCookie(const Cookie& cookie, std::string_view key);
-// Returns nothing unless `key`, which is not empty, signed the value and it has not expired.
+// Returns nothing unless `key`, which is not empty, signed the value and it has not expired. It
+// also refuses the cookie of Halos' break-glass login, which has the member `b`.
 std::optional<Cookie> OpenCookie(std::string_view value, std::string_view key,
                                  engine::Timestamp now);
 

@@ -84,6 +84,7 @@ std::optional<Denial> PeopleGate::Confirm(Access access, Call& call, const Prove
   if (!session || !*holds) {
     return Denial{RefuseSession(*call.request)};
   }
+  call.renewed_cookie = sessions_.Renew(*call.request, *session);
   GrantToPerson(RolesOfSession(*session), access, call);
   return Authorize(access, call);
 }

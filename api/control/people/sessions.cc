@@ -61,8 +61,22 @@ std::string Sessions::OperatorKey(const std::string& token_hash) const {
   return portal_.session_key.empty() ? "halo operator " + token_hash : portal_.session_key;
 }
 
-std::optional<Cookie> Sessions::Open(std::string_view value) const {
-  const engine::Timestamp now = engine::SystemClock().Now();
+// Returns no key if the session's operator has lost the token, and nothing opens without a key.
+std::string Sessions::KeyOf(const Cookie& session) const {
+  if (session.operator_mark.empty()) {
+    return Key();
+  }
+  const AdminTokens tokens = admission_.tokens();
+  for (const auto& [hash, name] : tokens.names_by_hash()) {
+    if (std::string key = OperatorKey(hash); session.operator_mark == OperatorMark(key, hash)) {
+      return key;
+    }
+  }
+  return "";
+}
+
+std::optional<Cookie> Sessions::OpenWithAnyKey(std::string_view value,
+                                               engine::Timestamp now) const {
   std::optional<Cookie> session = OpenCookie(value, Key(), now);
   if (session && GUARD("session.operator", session->operator_mark.empty())) {
     // Anybody can get the cookie of a login that has only begun. It names no user.
@@ -77,6 +91,40 @@ std::optional<Cookie> Sessions::Open(std::string_view value) const {
     }
   }
   return std::nullopt;
+}
+
+std::optional<Cookie> Sessions::Open(std::string_view value) const {
+  const engine::Timestamp now = engine::SystemClock().Now();
+  std::optional<Cookie> session = OpenWithAnyKey(value, now);
+  const bool is_idle = session && CanIdle(*session) && EndOf(*session) < now.micros / 1'000'000;
+  return is_idle ? std::nullopt : std::move(session);
+}
+
+bool Sessions::CanIdle(const Cookie& session) const {
+  return session.last_seen_seconds != 0 && limits_.idle_timeout.count() != 0;
+}
+
+std::int64_t Sessions::EndOf(const Cookie& session) const {
+  return CanIdle(session) ? std::min(session.expires_seconds,
+                                     session.last_seen_seconds + limits_.idle_timeout.count())
+                          : session.expires_seconds;
+}
+
+// Most answers need no new cookie, at the price that a session can end a tenth of the limit early.
+std::string Sessions::Renew(const Request& request, const Cookie& session) const {
+  const std::int64_t now = engine::SystemClock().Now().micros / 1'000'000;
+  if (!CanIdle(session) || now - session.last_seen_seconds < limits_.idle_timeout.count() / 10) {
+    return "";
+  }
+  Cookie renewed = session;
+  renewed.last_seen_seconds = now;
+  return CookieHeader(request, kSessionCookie + ("=" + SealCookie(renewed, KeyOf(session))), "/",
+                      std::chrono::seconds(session.expires_seconds - now));
+}
+
+std::string Sessions::WithoutIdleLimit(Cookie session) const {
+  session.last_seen_seconds = 0;
+  return SealCookie(session, KeyOf(session));
 }
 
 absl::StatusOr<bool> Sessions::Holds(const Cookie& session, const engine::View& view,
@@ -121,7 +169,8 @@ absl::Status Sessions::Stamp(Call& call, Cookie& session) const {
     const projections::SessionEpoch epoch = revocations->Of(user);
     session.generation = epoch.generation;
     session.issued_nanos = epoch.LoginTime(context.clock);
-    session.expires_seconds = context.clock.micros / 1'000'000 + kSessionLifetime.count();
+    session.last_seen_seconds = context.clock.micros / 1'000'000;
+    session.expires_seconds = session.last_seen_seconds + limits_.ttl.count();
     return engine::Proposal{
         .records = {},
         .audit = AuditDraftOf(call, "login", "",
@@ -148,9 +197,9 @@ absl::Status Sessions::Begin(Call call, const std::string& token_hash, Response&
     RETURN_IF_ERROR(
         store_.engine().key_value().Put(kStoredGroups + session.groups_key,
                                         CanonicalJson(JsonTexts(std::exchange(session.groups, {}))),
-                                        kSessionLifetime, call.request->deadline()));
+                                        limits_.ttl, call.request->deadline()));
   }
-  SetCookie(*call.request, kSessionCookie + ("=" + SealCookie(session, key)), "/", kSessionLifetime,
+  SetCookie(*call.request, kSessionCookie + ("=" + SealCookie(session, key)), "/", limits_.ttl,
             response);
   return absl::OkStatus();
 }
@@ -158,6 +207,11 @@ absl::Status Sessions::Begin(Call call, const std::string& token_hash, Response&
 void Sessions::SetCookie(const Request& request, const std::string& name_and_value,
                          const char* path, std::chrono::seconds lifetime,
                          Response& response) const {
+  response.With("Set-Cookie", CookieHeader(request, name_and_value, path, lifetime));
+}
+
+std::string Sessions::CookieHeader(const Request& request, const std::string& name_and_value,
+                                   const char* path, std::chrono::seconds lifetime) const {
   const std::string_view site =
       portal_.base_url.empty() ? request.Header("Origin").value_or("") : portal_.base_url;
   // An operator may use the console at another address, such as a forwarded port, and at its root.
@@ -166,9 +220,8 @@ void Sessions::SetCookie(const Request& request, const std::string& name_and_val
       origin && OriginText(std::string(*origin)) != OriginText(portal_.base_url);
   const std::string base = is_elsewhere ? "" : PathPrefixOf(portal_.base_url);
   const std::string scope = !base.empty() && std::string_view(path) == "/" ? base : base + path;
-  response.With("Set-Cookie", absl::StrFormat("%s; Path=%s; Max-Age=%d; HttpOnly;%s SameSite=Lax",
-                                              name_and_value, scope, lifetime.count(),
-                                              site.starts_with("https:") ? " Secure;" : ""));
+  return absl::StrFormat("%s; Path=%s; Max-Age=%d; HttpOnly;%s SameSite=Lax", name_and_value, scope,
+                         lifetime.count(), site.starts_with("https:") ? " Secure;" : "");
 }
 
 }  // namespace api

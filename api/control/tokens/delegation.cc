@@ -159,7 +159,7 @@ Response DelegateFromSession(const TokenService& service, const Call& call,
   const Credential parent{.subject = session->user,
                           .groups = session->groups,
                           .auth_time = session->issued_nanos / 1'000'000'000,
-                          .expires_at = session->expires_seconds};
+                          .expires_at = service.sessions.EndOf(*session)};
   return DelegateFrom(service, call, form, parent, &*session);
 }
 

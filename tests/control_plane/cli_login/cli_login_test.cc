@@ -1,5 +1,6 @@
 // The server's part in `halo login`, and the life of the session that it hands over.
 
+#include "api/control/people/cookie.h"
 #include "api/http/transport.h"
 #include "tests/control_plane/cli_login/fixture.h"
 #include "tests/control_plane/scim/calls.h"
@@ -50,6 +51,17 @@ TEST_P(CliLoginTest, ACodeAndItsSecretWorkOnce) {
   for (const std::string& secret : {code, begun.At("/secret"), confirmed.At("/session")}) {
     EXPECT_THAT(log + audit.body, Not(HasSubstr(secret)));
   }
+}
+
+TEST_P(CliLoginTest, TheCommandsSessionHasNoIdleLimit) {
+  Start();
+  const std::int64_t now = engine::SystemClock().Now().micros / 1'000'000;
+  api::Cookie session{.user = kCarol, .last_seen_seconds = now, .expires_seconds = now + 9000};
+  const Answer begun = Begin();
+  const HttpHeaders browser = {{"Cookie", "halo_session=" + SealCookie(session, kSessionKey)}};
+  EXPECT_EQ(Enter("confirm", begun.At("/code"), browser).status, 204);
+  session.last_seen_seconds = 0;
+  EXPECT_EQ(Poll(begun).At("/session"), SealCookie(session, kSessionKey));
 }
 
 TEST_P(CliLoginTest, OnlyAPersonOnTheServersOwnPageDecides) {

@@ -1,4 +1,5 @@
 #include "api/control/people/cookie.h"
+#include "api/identity/base64.h"
 #include "engine/base/bytes.h"
 #include "tests/control_plane/people/browser.h"
 #include "tests/support/paths.h"
@@ -125,6 +126,50 @@ TEST_P(OperatorSessionTest, ASessionLivesWhileItsTokenIsInTheFile) {
     portal.clear();
     flags.clear();
   }
+}
+
+TEST_P(OperatorSessionTest, AnIdleSessionEndsAndARequestRenewsOneUpToItsLifetime) {
+  const std::int64_t now = engine::SystemClock().Now().micros / 1'000'000;
+  const auto idle_for = [now](int seconds) -> HttpHeaders {
+    const api::Cookie cookie{
+        .user = kAlice, .last_seen_seconds = now - seconds, .expires_seconds = now + 7000};
+    return {{"Cookie", "halo_session=" + SealCookie(cookie, kSessionKey)}};
+  };
+  const auto set_by = [](const Answer& answer) {
+    const std::string header = CookieOf(answer)[0].second;
+    return api::OpenCookie(header.substr(header.find('=') + 1), kSessionKey, {}).value();
+  };
+  Start();
+  EXPECT_EQ(RolesOn(a(), idle_for(3700)), kLoggedOut);
+  EXPECT_EQ(a().Get("/api/v1/capabilities", idle_for(10)).Header("set-cookie"), "");
+  const api::Cookie renewed = set_by(a().Get("/api/v1/capabilities", idle_for(3000)));
+  EXPECT_GE(renewed.last_seen_seconds, now);
+  EXPECT_EQ(renewed.expires_seconds, now + 7000);
+
+  flags["session-ttl"] = "8h";
+  flags["session-idle-timeout"] = "10m";
+  Start();
+  EXPECT_EQ(RolesOn(a(), idle_for(700)), kLoggedOut);
+  const Answer login = a().Post("/auth/token", R"({"token":")" + OperatorToken(kAlice) + "\"}", {});
+  EXPECT_THAT(login.Header("set-cookie"), HasSubstr("Max-Age=28800;"));
+  api::Cookie session = set_by(login);
+  EXPECT_EQ(session.expires_seconds - session.last_seen_seconds, 28800);
+  session.last_seen_seconds -= 100;
+  const Answer later = a().Get("/api/v1/capabilities",
+                               {{"Cookie", "halo_session=" + SealCookie(session, kSessionKey)}});
+  EXPECT_EQ(RolesOn(a(), CookieOf(later)), R"(["admin"])");
+
+  flags["session-idle-timeout"] = "0";
+  Start();
+  EXPECT_EQ(RolesOn(a(), idle_for(6000)), "[]");
+}
+
+TEST_P(OperatorSessionTest, ABreakGlassSessionOfHalosIsNoSession) {
+  const std::string body = api::EncodeBase64Url(R"({"s":"breakglass","b":"1f","e":4102444800})");
+  Start();
+  EXPECT_EQ(
+      RolesOn(a(), {{"Cookie", "halo_session=" + body + "." + api::CookieMac(kSessionKey, body)}}),
+      kLoggedOut);
 }
 
 TEST_P(OperatorSessionTest, ALinkWorksOnceAndOnlyOnThisMachine) {

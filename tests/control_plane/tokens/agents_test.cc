@@ -11,6 +11,17 @@ namespace {
 class DelegationTest : public TokenPlane {};
 ON_BOTH_STORES(DelegationTest);
 
+TEST_P(DelegationTest, ACredentialEndsWhenItsSessionWouldBeIdle) {
+  Start();
+  const std::int64_t seen = UnixSeconds() - 3300;
+  const std::string session = api::SealCookie({.user = kAlice,
+                                               .groups = {"eng"},
+                                               .last_seen_seconds = seen,
+                                               .expires_seconds = seen + 9000},
+                                              kSessionKey);
+  EXPECT_EQ(VerifiedClaims(Agent(session, "planner")).At("/exp"), std::to_string(seen + 3600));
+}
+
 TEST_P(DelegationTest, GV17AChainHasListedActorsOnceUpToTheDepth) {
   StartTwo();
   const std::string session = api::SealCookie({.user = kAlice,

@@ -56,7 +56,7 @@ const sessionPart = ({ logins, revokedAt, revokedBy, error }) =>
           ? empty('The logins could not be read.', error)
           : empty(
               'The audit log shows no live session.',
-              'Logins of the last 12 hours appear here.',
+              'A login appears here until it expires.',
             ),
       },
     ),
