@@ -4,9 +4,12 @@ import itertools
 import json
 import pathlib
 import re
+import subprocess
+import tempfile
 import unittest
 
-from chart_tools import HELM_VERSIONS, OWN_VALUES, Refused, pod_spec, render, yaml
+from chart_tools import (CHART, HELM_VERSIONS, OWN_VALUES, Refused, helm_program, pod_spec,
+                         programs, render, yaml)
 
 ALL_PARTS = OWN_VALUES / "halos-all-parts.yaml"
 REPO = "server.controller.policyRepo"
@@ -93,9 +96,36 @@ class ChartHalosKeysTest(unittest.TestCase):
             self.assertEqual(self.refused_keys(values, version=version),
                              expected - {"sever.replicas"} | {"sever"})
 
+    def test_the_doctor_lists_the_refusals_of_the_chart_and_of_the_server_in_one_run(self):
+        def failures(values, version):
+            with tempfile.NamedTemporaryFile("w") as file:
+                json.dump(merged(yaml.safe_load(ALL_PARTS.read_text()), values), file)
+                file.flush()
+                report = subprocess.run(
+                    [programs() / "halo", "doctor", "--output=json", "--values", file.name,
+                     "--chart", CHART], env={"PATH": helm_program(version).parent}, text=True,
+                    stdout=subprocess.PIPE, check=False).stdout
+            return [one["what"].removeprefix(f"{file.name}: ")
+                    for one in json.loads(report)["findings"] if one["grade"] == "fail"]
+
+        bad = {"server": {"saml": {"existingSecret": "idp"}, "retension": 1,
+                          "args": ["--api-rate-limit=5"], "audit": {"exports": {}},
+                          "portal": {"registy": "a", "pubKeyFile": "/only/in/the/pod"}}}
+        names = ("server.retension", "server.saml", "registy", "exports", "--api-rate-limit")
+        for version in HELM_VERSIONS:
+            self.assertEqual(failures({}, version), [])
+            found = failures(bad, version)
+            self.assertEqual([[name for name in names if name in line] for line in found],
+                             [[name] for name in names], found)
+
     def test_the_other_keys_pass_and_change_nothing(self):
-        self.assertEqual(render(merged(merged(ALL_ON, KEYS["idle"]), KEYS["not_ours"])),
-                         render(ALL_ON))
+        named = merged(ALL_ON, {"halo": {"image": {"tag": "ours"}}})
+        self.assertEqual(render(merged(merged(named, KEYS["idle"]), KEYS["not_ours"])),
+                         render(named))
+
+    def test_chosen_images_of_halos_are_refused_until_halo_has_one(self):
+        self.assertEqual(self.refused_keys(merged(ALL_ON, KEYS["not_ours"])),
+                         {"image", "server.image", "shadow.image", f"{REPO}.image"})
 
     def test_halos_defaults_and_removed_keys_change_nothing(self):
         objects = render(ALL_PARTS)
@@ -103,7 +133,7 @@ class ChartHalosKeysTest(unittest.TestCase):
                  "server.serviceTokens.maxTTL=2160h,server.retention.interval=1h,"
                  "server.retention.audit=0,server.auditSigning.checkpointInterval=5m,"
                  "server.auditSigning.enableAtHead=0,server.breakGlass.enabled=false")
-        alike = ("server.session.ttl=720m,server.session.idleTimeout=0s,"
+        alike = ("server.session.ttl=720m,server.session.idleTimeout=60m,"
                  f"server.retention.devices=0h,{REPO}.forge=gh,"
                  "server.controller.notify.slack.events=all")
         removed = "server.session=null,server.auditSigning=null,server.samll=null"
@@ -122,6 +152,8 @@ class ChartHalosKeysTest(unittest.TestCase):
                  {"--retention-fleet-reports=2h", "--retention-requests=3h",
                   "--retention-devices=4h", "--retention-audit=9528h", "--retention-interval=5m",
                   "--service-token-max-ttl=6h"}),
+                ("server.session.ttl=8h,server.session.idleTimeout=0s",
+                 {"--session-ttl=8h", "--session-idle-timeout=0"}),
                 ("server.auditSigning.keyURI=file:///a.pem,"
                  "server.auditSigning.checkpointInterval=1m",
                  {"--audit-signing-key-file=/a.pem", "--audit-checkpoint-interval=1m"}),

@@ -56,6 +56,8 @@ def choices_for(file: pathlib.Path) -> str:
             choices.append("config.database.ssl.mode=require")
         if "enabled" not in values.get("database", {}).get("postgresql", {}).get("persistence", {}):
             choices.append(WITH_VOLUME)
+    if "image" in values.get("server", {}).get("controller", {}).get("policyRepo", {}):
+        choices.append("halo.image.tag=ours")
     clickhouse = values.get("server", {}).get("controller", {}).get("clickhouse", {})
     if clickhouse.get("existingSecret"):
         url = clickhouse["url"].replace("http:", "https:")

@@ -34,6 +34,7 @@ obeyed:
       fleetToken: &secret {existingSecret, key}
       sessionKey: *secret
       oidcClientSecret: *secret
+      session: {ttl: 131h, idleTimeout: 37m}
       serviceTokens: {maxTTL: 701h}
       portal: {baseURL}
       proposals: {enabled: true}
@@ -123,7 +124,6 @@ obeyed:
 
 refused:
   server:
-    session: {ttl: 8h, idleTimeout: 30m}
     breakGlass: {enabled: true, existingSecret}
     oidc: {entraGraphURL}
     saml: {existingSecret}

@@ -13,6 +13,7 @@ refused by name. Where Halo has a key of its own for the same thing, and that ke
   {{- $_ = set $h "replaced" list -}}
   {{- range $key, $rule := last . -}}{{- include "halo.adoptDuration" (list $h $key $rule) -}}{{- end -}}
   {{- include "halo.adoptAuditKey" $h -}}
+  {{- if not $h.isHyperfleet -}}{{- include "halo.adoptImages" $h -}}{{- end -}}
   {{- if $h.hasClone -}}{{- include "halo.adoptForge" $h -}}{{- end -}}
   {{- if $h.server.controller.enabled -}}{{- include "halo.adoptEvents" $h -}}{{- end -}}
 {{- end -}}
@@ -30,11 +31,27 @@ refused by name. Where Halo has a key of its own for the same thing, and that ke
     {{- $isTooLong := and $rule.most (gt $seconds (include "halo.seconds" $rule.most | int)) -}}
     {{- if get $to.map $to.key -}}
       {{- include "halo.push" (list $h "replaced" $key) -}}
+    {{- else if and $rule.takesZero (include "halo.lasts" (list $value "0")) -}}
+      {{- $_ = set $to.map $to.key "0" -}}
     {{- else if or $isTooLong (lt $seconds (include "halo.seconds" $rule.least | int)) -}}
       {{- $range := empty $rule.most | ternary (print "at least " $rule.least) (print $rule.least " to " $rule.most) -}}
       {{- include "halo.push" (list $h "unusable" (printf "%s must be a duration of %s, in hours, minutes or seconds" $key $range)) -}}
     {{- else -}}
       {{- $_ = set $to.map $to.key $value -}}
+    {{- end -}}
+  {{- end -}}
+{{- end -}}
+
+{{/* A site that has chosen its own images of Halos must choose Halo's too. */}}
+{{- define "halo.adoptImages" -}}
+  {{- $own := .halo.image -}}
+  {{- $isNamed := or $own.registry $own.tag $own.digest (ne $own.repository "halo") .global.imageRegistry -}}
+  {{- $images := dict "image" (pick .image "registry") "server.image" .server.image "shadow.image" .shadow.image
+        "server.controller.policyRepo.image" .server.controller.policyRepo.image -}}
+  {{- range $key, $image := $images -}}
+    {{- $chosen := without (values (default dict $image) | compact) "ghcr.io" "dshakes/halo-server" "dshakes/halo-shadow" -}}
+    {{- if and $chosen (not $isNamed) -}}
+      {{- include "halo.push" (list $ "unusable" (print $key " names an image of Halos, which this chart does not run: name Halo's image in halo.image")) -}}
     {{- end -}}
   {{- end -}}
 {{- end -}}
@@ -100,13 +117,6 @@ refused by name. Where Halo has a key of its own for the same thing, and that ke
   {{- $s := .server -}}
   {{- range .unusable }}
 {{ . }}
-  {{- end }}
-  {{- if not (include "halo.lasts" (list (default "12h" ($s.session).ttl) "12h")) }}
-server.session.ttl cannot be changed, because Halo's sessions last 12 hours: set it to 12h
-  {{- end }}
-  {{- $idle := default "0" ($s.session).idleTimeout }}
-  {{- if not (or (include "halo.lasts" (list $idle "0")) (include "halo.lasts" (list $idle "1h"))) }}
-server.session.idleTimeout cannot be obeyed, because Halo does not end idle sessions: set it to "0"
   {{- end }}
   {{- if ($s.saml).existingSecret }}
 server.saml.existingSecret turns on SAML, which Halo lacks: let people log in with OIDC, and set it to ""

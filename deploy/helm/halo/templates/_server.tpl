@@ -56,6 +56,8 @@ retention-audit: {{ toJson .audit }}
 retention-interval: {{ toJson .interval }}
 retention-retired-sinks: {{ join "," .retiredSinks | quote }}
 {{- end }}
+session-ttl: {{ toJson $s.session.ttl }}
+session-idle-timeout: {{ toJson $s.session.idleTimeout }}
 service-token-max-ttl: {{ toJson $s.serviceTokens.maxTTL }}
 audit-checkpoint-interval: {{ toJson $s.auditSigning.checkpointInterval }}
 {{- with .auditKeyFile }}
