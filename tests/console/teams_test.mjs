@@ -148,6 +148,34 @@ export async function EachButtonFollowsTheGrantOfItsTenantAndKind() {
   await mia.sees('team=web is not one of your tenants.');
 }
 
+/** The list and the top bar find a resource by each name that the console shows. */
+async function searchByFullNames(tab, create, web) {
+  const other = await create('web', 'main-2');
+  await create('web', 'workers', `${other.href}/nodepools`, 'NodePool');
+  for (const [kind, text, owners] of [
+    ['NodePool', 'main/workers', ['main', 'main']],
+    ['NodePool', 'main-2/work', ['main-2']],
+    ['NodePool', 'nobody/workers', []],
+    ['NodePool', 'main/workers (team=web)', ['main']],
+    ['NodePool', 'main/workers (planet=mars)', []],
+    ['Cluster', 'main-2/workers', ['main-2']],
+    ['Cluster', web.pool.id, ['main']],
+    ['Cluster', 'main_2', []],
+  ]) {
+    await (await tab.go(`resources?kind=${kind}`)).fill('Search resources', text);
+    await tab.page.waitForURL(/q=/);
+    await tab.settle();
+    assert.deepEqual(await tab.texts('tbody td a'), owners, text);
+    if (!owners.length) await tab.sees('matches.', '.empty');
+  }
+  for (const text of ['main-2/work', 'main/workers (team=pay)']) {
+    await tab.page.fill('#search', text);
+    await tab.sees(`NodePool of ${text.split('/')[0]}, team=`, '[role=option]:only-child');
+  }
+  await tab.keys('Enter');
+  await tab.sees('main/workers (team=pay)', 'h1');
+}
+
 export async function AnAdminSeesAndNamesTheTenant() {
   const { server, send, create, web } = await twoTeams();
   await send('PUT', `${web.main.href}/statuses`, {
@@ -168,21 +196,7 @@ export async function AnAdminSeesAndNamesTheTenant() {
     assert.deepEqual((await tab.texts(TENANTS)).sort(), ['team=pay', 'team=web']);
   }
   await picture(tab, 'admin-list');
-  const other = await create('web', 'main-2');
-  await create('web', 'workers', `${other.href}/nodepools`, 'NodePool');
-  for (const [kind, text, owners] of [
-    ['NodePool', 'main/workers', ['main', 'main']],
-    ['NodePool', 'main-2/work', ['main-2']],
-    ['NodePool', 'nobody/workers', []],
-    ['Cluster', web.pool.id, ['main']],
-    ['Cluster', 'main_2', []],
-  ]) {
-    await (await tab.go(`resources?kind=${kind}`)).fill('Search resources', text);
-    await tab.page.waitForURL(/q=/);
-    await tab.settle();
-    assert.deepEqual(await tab.texts('tbody td a'), owners, text);
-    if (!owners.length) await tab.sees('matches.', '.empty');
-  }
+  await searchByFullNames(tab, create, web);
   await tab.go('resources?kind=Cluster');
   for (const width of [641, 1440]) {
     await tab.page.setViewportSize({ width, height: 900 });

@@ -17,7 +17,12 @@ let timer = 0;
 
 /** Only their owners tell children of one name apart. @param {string} q */
 async function readResults(q) {
-  const { results, complete } = await get('search', { q });
+  let { results, complete } = await get('search', { q });
+  if (!results.length && /[/(]/.test(q)) {
+    ({ results, complete } = await (
+      await import('../shared/resource_search.js')
+    ).findByFullName(q));
+  }
   const ids = results.filter(({ type }) => type === 'resource').map(({ id }) => id);
   if (!ids.length) return { results, complete };
   const { loadOwners, ownerPath, readByIds } = await import('../shared/resource_owners.js');

@@ -32,7 +32,7 @@ import {
   countOf,
   kindNamed,
 } from '../shared/resource_scope.js';
-import { isId, isName, searchOf } from '../shared/resource_search.js';
+import { isName, needsAllKinds, searchOf } from '../shared/resource_search.js';
 import { revertButton } from '../shared/resource_undo.js';
 import { progressOf } from '../shared/resource_waits.js';
 import { PROGRESS, isPaused, kindName, pluralName, resourceState } from '../shared/resources.js';
@@ -358,8 +358,8 @@ export async function load({ page, id, query }) {
   if (query.as_of && !may('admin')) return pastNeedsAdmin;
   const [{ kinds }, known] = await Promise.all([get('kinds', { tenant }), loadTenants()]);
   const name = query.kind || (query.wait ? ALL_KINDS : openingKind(kinds)?.kind);
-  // A search for an id covers all kinds, because the id does not tell the user its kind.
-  const kind = name && kindNamed(kinds, isId(query.q) ? ALL_KINDS : name);
+  const kind =
+    name && kindNamed(kinds, needsAllKinds(kindNamed(kinds, name), query.q) ? ALL_KINDS : name);
   if (!kind) return () => closedKind({ kinds, tenant, known }, name);
   // With the kind in it, the address opens the same list for everybody, and after every change.
   if (!query.kind && here({}) === href(page, id, query)) {
