@@ -117,6 +117,17 @@ class Tab {
     await this.loses('', 'dialog');
   }
 
+  /** Lets the server do the next write to this address, and drops its answer. */
+  async loseNextAnswer(address) {
+    let isLost = false;
+    await this.page.route(address, async (route) => {
+      if (isLost || route.request().method() === 'GET') return route.continue();
+      isLost = true;
+      await route.fetch();
+      return route.abort();
+    });
+  }
+
   async logIn(token = TOKEN) {
     await this.fill('token', token);
     await this.press('Log in with the token');

@@ -131,16 +131,18 @@ export async function ATypedSpecOutlastsEscapeBackTheSessionAndALostAnswer() {
   await tab.press('Edit…');
   await tab.fill('Spec', '{"size": 8}');
   await tab.fill('Reason', 'It is busier.');
-  let isLost = false;
-  await tab.page.route(`**/resources/${id}`, async (route) => {
-    if (isLost || route.request().method() !== 'PATCH') return route.continue();
-    isLost = true;
-    await route.fetch();
-    return route.abort();
-  });
+  await tab.loseNextAnswer(`**/resources/${id}`);
   await tab.press('Save');
   await tab.sees('The server did not answer.', '#mistake');
   await tab.answer({}, 'Save');
   const { spec, generation } = await server.call(href);
   assert.deepEqual([spec, generation], [{ size: 8 }, 3]);
+
+  await (await tab.go('resources?kind=Cluster')).press('Create cluster…');
+  await tab.fill(/^Name/, 'staging');
+  await tab.loseNextAnswer('**/clusters');
+  await tab.press('Create the cluster');
+  await tab.sees('The server did not answer.', '#mistake');
+  await tab.answer({}, 'Create the cluster');
+  await tab.sees('staging is created.', '.toast');
 }

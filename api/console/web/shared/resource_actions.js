@@ -11,7 +11,14 @@ import { toast } from '../ui/toast.js';
 import { firstSpec } from './first_spec.js';
 import { neededKinds } from './kind_choice.js';
 import { readKind } from './kinds.js';
-import { CODE, LABELS_HINT, parseLabels, parseObject, refuseRounded } from './resource_edit.js';
+import {
+  CODE,
+  LABELS_HINT,
+  parseLabels,
+  parseObject,
+  refuseRounded,
+  retryKeys,
+} from './resource_edit.js';
 import { ResourcePicker } from './resource_picker.js';
 import { kindName } from './resources.js';
 import { maskOf, masked } from './secrets.js';
@@ -122,6 +129,7 @@ async function askCreate(kind, kinds, offered, owner) {
   const owners = owner ? undefined : pickerOf(kind.parent, kinds, { min: 1, max: 1, accepts });
   const targets = targetPickers(definition, kinds);
   const spec = specField(definition);
+  const keyOf = retryKeys();
   const widest = offered.length === 1 ? offered[0] : {};
   /** @param {Record<string, string>} values */
   const tenancyOf = (values) =>
@@ -160,7 +168,8 @@ async function askCreate(kind, kinds, offered, owner) {
       const { name } = values;
       const body = requestBody(kind.kind, values, targets);
       const params = { tenant: tenantText(tenancy), seen: UNVERSIONED };
-      const { id } = await (await send('POST', path, params, body)).json();
+      const headers = { 'Idempotency-Key': keyOf(path + params.tenant + body) };
+      const { id } = await (await send('POST', path, params, body, headers)).json();
       const shown = fullName({ name: above ? `${above.name}/${name}` : name, tenancy });
       toast([link(href('resources', id), shown), ' is created.']);
     },

@@ -111,13 +111,28 @@ function patchOf(base, draft) {
   return `{${members.filter(Boolean).join(',')}}`;
 }
 
+/**
+ * Returns a function that gives a write its idempotency key. A write that repeats the last one gets
+ * the same key, because the first answer may have been lost.
+ */
+export function retryKeys() {
+  let last = { request: '', key: '' };
+  /** @param {string} request It has all that tells two writes apart. */
+  return (request) => {
+    if (request !== last.request) {
+      // `randomUUID` is missing on a page without TLS.
+      last = { request, key: crypto.getRandomValues(new Uint32Array(4)).join('-') };
+    }
+    return last.key;
+  };
+}
+
 class Editor {
   /** What somebody else has changed since the dialog opened. @type {Child} */
   meanwhile;
   /** It stays until the user types again. @type {Merge | undefined} */
   merge;
-  /** The same save gets the same idempotency key, because its first answer may have been lost. */
-  lastSave = { request: '', key: '' };
+  keyOf = retryKeys();
 
   /** @param {Awaited<ReturnType<typeof readVersion>>} base */
   constructor(base) {
@@ -143,14 +158,9 @@ class Editor {
   async save(reason) {
     const { resource, tag } = this.base;
     const patch = patchOf(resource, this.draft);
-    const request = tag + patch;
-    if (request !== this.lastSave.request) {
-      // `randomUUID` is missing on a page without TLS.
-      this.lastSave = { request, key: crypto.getRandomValues(new Uint32Array(4)).join('-') };
-    }
     const headers = {
       'X-Halo-Reason': encodeURIComponent(reason),
-      'Idempotency-Key': this.lastSave.key,
+      'Idempotency-Key': this.keyOf(tag + patch),
     };
     try {
       await send('PATCH', RESOURCE, { id: resource.id, seen: tag }, patch, headers);
