@@ -79,14 +79,16 @@ export async function ADialogChangesOnlyTheDefinitionThatItShowed() {
   const put = (length) =>
     server.call('kinds/Queue', { ...queue, name_min_len: length }, bearer(TOKEN), 'PUT');
   const tab = await open(server, undefined, 'kinds');
-  tab.expected = /401|412/;
+  tab.expected = /401|412|ERR_FAILED/;
   async function assertRefused(button, length) {
     await tab.fill('Reason', 'It is due.');
     await put(length);
     await tab.press(button);
     await tab.sees(/Nothing was done.*newer definition of Queue is in force, by root/, '#mistake');
     assert.equal((await server.call('kinds/Queue')).name_min_len, length);
+    const [mistake] = await tab.texts('#mistake');
     await tab.press('Close');
+    return mistake;
   }
 
   for (const [button, length] of [
@@ -99,7 +101,8 @@ export async function ADialogChangesOnlyTheDefinitionThatItShowed() {
     await tab.sees('Save the kind Queue?', 'dialog');
     await tab.keys('Escape');
     await tab.press('Keep editing');
-    await assertRefused('Save', length);
+    const mistake = await assertRefused('Save', length);
+    assert.equal(mistake.includes('To merge, press'), button === 'Edit…');
     await tab.go('kinds/Queue');
     await tab.page.reload();
   }
@@ -117,7 +120,11 @@ export async function ADialogChangesOnlyTheDefinitionThatItShowed() {
   await tab.assertLooksRight('kinds-merge');
   await tab.page.getByLabel('Keep mine').check();
   await tab.press('Preview');
-  await tab.answer({ Reason: 'Names are too short.' }, 'Save');
+  await tab.fill('Reason', 'Names are too short.');
+  await tab.loseNextAnswer('**/kinds/Queue?*');
+  await tab.press('Save');
+  await tab.sees('The server did not answer.', '#mistake');
+  await tab.answer({}, 'Save');
   const saved = await server.call('kinds/Queue');
   assert.deepEqual(
     [saved.name_min_len, saved.name_max_len, saved.required_adapters],

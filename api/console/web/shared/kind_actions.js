@@ -49,16 +49,29 @@ function effectsOf({ result, skippedRules, refused, effects = [], warnings = [] 
   ];
 }
 
+/**
+ * @param {string} kind @param {string} text @param {string} [seen]
+ * @returns {Promise<Api['KindResult']>}
+ */
+async function dryRun(kind, text, seen) {
+  const params = { kind, seen, dryRun: 'All', adopt: 'true', skipUnsupported: 'true' };
+  return (await send('PUT', KIND, params, text)).json();
+}
+
+/** @param {string} kind @param {string} text */
+const isInForce = (kind, text) =>
+  dryRun(kind, text).then(
+    ({ result }) => result === 'unchanged',
+    () => false,
+  );
+
 /** @param {KindEditor} draft */
 async function previewOf({ text, base }) {
   const { kind } = parseObject(text, 'definition');
   if (typeof kind !== 'string' || /^\.*$/.test(kind))
     throw new Error('The definition needs a kind');
   if (base && kind !== base.kind) throw new Error('A kind cannot be renamed');
-  const seen = base && versionOf(base);
-  const params = { kind, seen, dryRun: 'All', adopt: 'true', skipUnsupported: 'true' };
-  /** @type {Api['KindResult']} */
-  const preview = await (await send('PUT', KIND, params, text)).json();
+  const preview = await dryRun(kind, text, base && versionOf(base));
   if (!base && preview.result !== 'created') throw new Error(`The kind ${kind} exists already`);
   if (preview.result === 'unchanged') throw new Error('Nothing has changed');
   return preview;
@@ -101,7 +114,14 @@ async function askSave(draft) {
         { ...params, seen: versionOf(draft.base) },
         draft.text,
         reasonHeader(reason),
-      );
+      ).catch(async (error) => {
+        if (statusOf(error) !== 412) throw error;
+        // The newer definition is the user's own if the answer to her first save was lost.
+        if (await isInForce(kind, draft.text)) return;
+        if (draft.base)
+          error.message += '. To merge, press “Edit the definition” and preview again';
+        throw error;
+      });
       toast(`The kind ${kind} is ${result}.`);
       location.assign(href('kinds', kind));
     },
