@@ -202,7 +202,7 @@ export async function EachNameOfAUserOrADeviceFindsItsEntries() {
     );
     assert.deepEqual(found.entries, wanted);
   }
-  await assertFinds(tab, 'action=request&actor=noor', 'tickets');
+  await assertFinds(tab, 'action=Request&actor=noor', 'tickets');
 }
 
 export async function AnActorIsFoundHoweverItsEntriesSpellIt() {

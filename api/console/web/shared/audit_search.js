@@ -38,7 +38,8 @@ export function searchOf({ actor, action: verb, target, period = '', ...range })
   if (to <= from) return new Error('The end of the time range lies before its start.');
   return {
     actor: actor?.trim(),
-    verb: verb?.trim(),
+    // Actions are in lower case, and a phone's keyboard begins with a capital.
+    verb: verb?.trim().toLowerCase(),
     about: target?.trim(),
     since: Number.isNaN(from) ? undefined : justBefore(from),
     until: Number.isNaN(to) ? undefined : justBefore(to),
