@@ -39,11 +39,13 @@ export async function AnAdminFreezesAndLiftsOnlyTheFreezeThatWasShown() {
   await tab.press('Close', tab.page.locator('dialog'));
 
   await tab.sees('The database is down.', '.say');
-  await (await tab.go('experiments')).settle();
+  await (await tab.go('experiments/smart-next')).settle();
+  assert.deepEqual(await tab.texts('main .btn'), ['Propose pause']);
   await tab.assertLooksRight('freeze-banner');
   await tab.press('Lift it…');
   await tab.answer({ Reason: 'It is back.' }, 'Lift the freeze');
   assert.equal(await incident(), null);
+  await tab.sees('Propose end', 'main .btn');
   await operator.loses('Rollouts and experiments are frozen.');
 }
 

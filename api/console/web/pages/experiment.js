@@ -49,9 +49,12 @@ const MOVES = [
 function proposals({ name, status: now }) {
   if (!state.me.features.proposals)
     return h('small', 'To propose changes here, set policyRepoDir in the portal file.');
+  // A freeze of the policy may spare this experiment, so only the server can judge those.
+  const isFrozen = state.summary?.freezes?.some((freeze) => freeze.name === 'incident');
   return MOVES.map(
     ({ label, to, from }) =>
       from.includes(now) &&
+      (!isFrozen || to === 'paused') &&
       action(
         label,
         async () => {
