@@ -31,6 +31,7 @@ export async function ATokenIsShownOnceAndRevokedWithAReason() {
     await tab.sees('Have you stored the token?', 'dialog');
     await picture(tab, 'token-leaving');
     await tab.press('Not yet');
+    await tab.sees('Copy', 'dialog button:focus');
   }
   await tab.press('Copy');
   await tab.sees('The text is in the clipboard.', '.toast');

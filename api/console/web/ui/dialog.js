@@ -114,7 +114,8 @@ class Dialog {
   askToDiscard(leave) {
     this.leave = leave;
     this.draw();
-    find(leave ? 'dialog .discard .go' : `dialog :is(${TEXT})`)?.focus();
+    const next = find(leave ? 'dialog .discard .go' : `dialog :is(${TEXT})`);
+    (next ?? find('dialog button'))?.focus();
   }
 
   /** @param {Event} event */
