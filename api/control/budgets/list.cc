@@ -13,8 +13,17 @@ namespace {
 struct ListedCounter {
   const BudgetTally* tally;
   std::string key;
+  engine::Spend spent;
   double used = 0;
 
+  // Returns nothing if the sort does not depend on the counter.
+  std::optional<std::int64_t> RankBy(std::string_view sort) const {
+    if (sort == "used") {
+      return static_cast<std::int64_t>(std::min(used, 1e9) * 1e9);
+    }
+    return sort == "policy" ? std::nullopt
+                            : std::optional(sort == "usd" ? spent.nano_usd : spent.tokens);
+  }
   std::string_view Use() const {
     return used >= 1 ? "full" : used >= tally->rule().first_alert ? "near" : "";
   }
@@ -39,7 +48,7 @@ std::vector<ListedCounter> CountersToList(const BudgetTally& tally, const policy
     const bool is_shown = stands || !counter.buckets.empty() || counter.reservations > 0;
     // The store may still hold counters of an earlier policy.
     if (is_shown && rule.HasKey(key) && (tally.key().empty() || key == tally.key())) {
-      listed.push_back({&tally, key, rule.UsedShare(counter.Spent())});
+      listed.push_back({&tally, key, counter.Spent(), rule.UsedShare(counter.Spent())});
     }
   }
   return listed;
@@ -62,7 +71,7 @@ void WriteBudgetTotal(const BudgetRule& rule, const std::vector<ListedCounter>& 
 absl::StatusOr<Response> BudgetService::List(const Call& call, const BudgetRules& rules) {
   const auto only_budget = QueryValue(*call.request, "budget");
   const std::string only_key(QueryValue(*call.request, "key").value_or(""));
-  Listing listing(*call.request, {"policy", "used"});
+  Listing listing(*call.request, {"policy", "used", "usd", "tokens"});
   const auto only_use = listing.Filter("use", {"full", "near"});
   if (!listing.status().ok()) {
     return ControlError(400, engine::MessageOf(listing.status()));
@@ -85,9 +94,7 @@ absl::StatusOr<Response> BudgetService::List(const Call& call, const BudgetRules
       const std::string_view key = counter.key;
       if ((!only_use || only_use == counter.Use()) &&
           listing.Matches({key.substr(key.find(':') + 1)})) {
-        const double order =
-            listing.sort() == "used" ? std::min(counter.used, 1e9) * 1e9 : static_cast<double>(i);
-        listing.Add({static_cast<std::int64_t>(order), key, rule.name, matching.size()});
+        listing.Add({counter.RankBy(listing.sort()).value_or(i), key, rule.name, matching.size()});
         matching.push_back(&counter);
       }
     }

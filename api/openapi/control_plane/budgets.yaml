@@ -101,8 +101,9 @@ paths:
       responses:
         '200':
           description: >-
-            A page, sorted by `policy` (and then by key) or by `used`. A request with no other
-            parameters than `budget` and `key` gets all counters, without `matched` and `totals`.
+            A page, sorted by `policy` (and then by key), by the share that is `used`, by `usd` or
+            by `tokens`. A request with no other parameters than `budget` and `key` gets all
+            counters, without `matched` and `totals`.
           content:
             application/json:
               schema:

@@ -212,6 +212,9 @@ TEST_P(BudgetRulesTest, TheListHasPagesAndTotals) {
   EXPECT_EQ(Listed("?use=near"), "user:u8=8");
   EXPECT_EQ(Listed("?q=U119"), "user:u119=1");
   EXPECT_EQ(a().Get("/api/v1/budgets?limit=1001").status, 400);
+  Use(a(), "two", R"({"subject":"u3","usd":1,"tokens":900000})");
+  EXPECT_EQ(Listed("?budget=person&sort=-usd&limit=3"), "user:u7=10 user:u8=8 user:u3=2");
+  EXPECT_EQ(Listed("?budget=person&sort=-tokens&limit=1"), "user:u3=2");
 }
 
 TEST_P(BudgetRulesTest, UsageLandsInTheWindowOfItsTime) {

@@ -28,9 +28,9 @@ const row = (counter) =>
     may('admin') && h('div.acts', correctButton(counter)),
   );
 
-/** Only a budget for each user knows who has spent. @param {Budget} budget */
-async function readSpenders(budget) {
-  const page = await get('budgets', { budget: budget.name, sort: '-used', limit: SPENDERS_SHOWN });
+/** Only a budget for each user knows who has spent. @param {string} sort @param {Budget} budget */
+async function readSpenders(sort, budget) {
+  const page = await get('budgets', { budget: budget.name, sort, limit: SPENDERS_SHOWN });
   return { budget, counters: page.budgets };
 }
 
@@ -38,7 +38,7 @@ async function readSpenders(budget) {
 const spendersTable = ({ budget: { name, window, period }, counters }) => [
   h(
     'p',
-    'These have used most of the budget ',
+    'These have spent most in the budget ',
     named('budgets', name),
     window === 'rolling' ? ` in the last ${period}` : ` this ${window}`,
     ', among all users that it covers.',
@@ -115,9 +115,10 @@ export async function load({ id, query: { q, use } }) {
       ? ((await get('budgets', { budget: id, q, use: level, limit: 0 })).matched ?? 0)
       : total[level];
   const [full, near] = await Promise.all([countAt('full'), countAt('near')]);
+  const unit = budget.limitUSD === undefined ? '-tokens' : '-usd';
+  const personal = budgets.filter(({ scope }) => scope === 'user');
   const spenders =
-    budget.scope !== 'user' &&
-    (await Promise.all(budgets.filter(({ scope }) => scope === 'user').map(readSpenders)));
+    budget.scope !== 'user' && (await Promise.all(personal.map((one) => readSpenders(unit, one))));
   const widths = may('admin') ? '1fr 1fr 1fr auto' : '1fr 1fr 1fr';
   const otherwise = total.counters
     ? noMatch(budget.scope)
