@@ -5,6 +5,7 @@
 #include "api/admin/kinds/capability.h"
 #include "api/admin/kinds/change.h"
 #include "api/admin/kinds/effects.h"
+#include "api/admin/kinds/mistakes.h"
 #include "api/common/quoting.h"
 #include "api/dispatch/commit.h"
 #include "api/dispatch/idempotency.h"
@@ -147,6 +148,9 @@ class KindWriter {
       return absl::FailedPreconditionError(
           kind_ + " comes from the configuration; " +
           (definition_ ? "--adopt (adopt=true) moves it into the journal" : "remove it there"));
+    }
+    if (definition_) {
+      RETURN_IF_ERROR(CheckNoNewMistakes(*definition_, *stored, host_.kinds.of_file()));
     }
     ASSIGN_OR_RETURN(
         const KindChange change,

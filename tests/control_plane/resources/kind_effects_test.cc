@@ -156,12 +156,13 @@ TEST_P(KindEffectsTest, ACrdOfAnotherGroupIsNamed) {
   }
 }
 
-TEST_P(KindEffectsTest, ARuleThatComparesOtherTypesIsNamed) {
-  Define("");
-  EXPECT_THAT(Warnings(R"(schema: {properties: {replicas: {type: integer}},
-                          x-kubernetes-validations: [{rule: self.replicas != '0'}]})"),
-              StartsWith("#: the rule `self.replicas != '0'` compares a field of type number with "
-                         "a literal of type string"));
+TEST_P(KindEffectsTest, ARuleThatComparesOtherTypesIsRefused) {
+  EXPECT_THAT(Define(R"(schema: {properties: {replicas: {type: integer}},
+                        x-kubernetes-validations: [{rule: self.replicas != '0'}]})",
+                     "--yes --skip-unsupported"),
+              AllOf(StartsWith("1 "),
+                    HasSubstr("#: the rule `self.replicas != '0'` compares a field of type number "
+                              "with a literal of type string")));
 }
 
 TEST_P(KindEffectsTest, TheOtherKeysAreNamedWithTheirResources) {
