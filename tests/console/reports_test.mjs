@@ -6,7 +6,7 @@ import { open } from './browser.mjs';
 import { MARKUP } from './company.mjs';
 import { runAdapter } from './runner.mjs';
 import { Server } from './server.mjs';
-import { picture } from './teams.mjs';
+import { picture, serveTeams, visit } from './teams.mjs';
 
 const SCRIPT = `case $HALO_ACTION$input in
   delete*'"size":"locked"'*) echo 'The disk is locked.' >&2; exit 1 ;;
@@ -58,4 +58,43 @@ export async function APageFollowsAScriptFromFailureToTeardown() {
   await tab.sees(/Deletion failed in postgres\..*The disk is locked/s, '.head');
   await (await tab.go('')).sees('The deletion of archive failed in postgres.');
   await runner.stop();
+}
+
+const POLICY = `kind: Halos
+org: acme
+identity:
+  adminGroups: [admin]
+  teams: [{groups: [paula], role: editor, tenant: {team: pay}}]
+`;
+const NOISY = `exec >&2; case $input in
+  *framed*) printf '\\033[31m%s\\033[0m\\n' ╷ '│ Error: no quota' '│ ' '│   on main.tf line 3' ╵ ;;
+  *) set -x; echo The disk is full. ;;
+esac; exit 1`;
+
+export async function TheCauseIsTheLastLineThatSaysSomething() {
+  const { server } = await serveTeams(POLICY);
+  const kind = 'Database';
+  const definition = { kind, plural: 'databases', required_adapters: ['postgres'] };
+  await server.call('kinds/Database', definition, undefined, 'PUT');
+  const runner = await runAdapter(server, 'postgres', kind, NOISY);
+  const causes = new Map();
+  for (const [name, cause] of [
+    ['framed', 'Error: no quota'],
+    ['traced', 'The disk is full.'],
+  ]) {
+    const body = { kind, name, spec: {}, tenancy: { team: 'pay' } };
+    const resource = await server.call('/api/hyperfleet/v1/databases', body);
+    await runner.reported(resource);
+    causes.set(resource.id, cause);
+  }
+  await runner.stop();
+  for (const user of ['admin', 'paula']) {
+    const tab = await visit(server, user);
+    for (const cause of causes.values()) await tab.sees(`failed in postgres. ${cause}`);
+    if (process.env.HALO_TEST_SCREENSHOTS) await tab.assertLooksRight(`causes-${user}`);
+    for (const [id, cause] of causes) {
+      await (await tab.go(`resources/${id}`)).sees(`Failed in postgres. ${cause}`, '.head');
+      if (process.env.HALO_TEST_SCREENSHOTS) await tab.assertLooksRight(`cause-${id}-${user}`);
+    }
+  }
 }

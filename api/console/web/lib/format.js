@@ -28,8 +28,14 @@ export const sum = (values) => values.reduce((a, b) => a + b, 0);
 export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 /** @param {string} text */
 export const sentence = (text) => capital(text).replace(/[^.?]$/, '$&.');
-/** A script prints its progress first and its error last. */
-export const lastLine = (text = '') => text.trimEnd().split('\n').at(-1);
+
+const NOISE = /^((the command|not yet|standard error)[^:]*: )?\++ |^│ {2}/;
+/** The last line with a word, but no trace of `set -x` and no code that Terraform quotes. */
+export function lastLine(text = '') {
+  const lines = text.trimEnd().split('\n');
+  const said = lines.findLast((line) => /[\p{L}\p{N}]/u.test(line) && !NOISE.test(line));
+  return (said ?? lines.at(-1))?.replace(/^│ /, '');
+}
 
 /** Names the first few items and counts the rest. @param {string[]} items */
 export const some = (items = [], most = 8) =>
