@@ -1,5 +1,6 @@
 #include "api/cli/core/token_file.h"
 
+#include <filesystem>
 #include <utility>
 
 #include <absl/strings/str_format.h>
@@ -21,6 +22,10 @@ absl::StatusOr<std::shared_ptr<TokenFile>> TokenFile::Open(const std::string& pa
 
 std::string TokenFile::Read() {
   const engine::MutexLock lock(mutex_);
+  // A pipe has given its token, and opening it again would wait for another writer.
+  if (std::error_code ignored; std::filesystem::is_other(path_, ignored)) {
+    return token_;
+  }
   const absl::StatusOr<std::string> token = ReadTokenFile(path_);
   const bool was_unusable = std::exchange(is_unusable_, !token.ok());
   if (!token.ok() && !was_unusable) {

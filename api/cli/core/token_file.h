@@ -20,7 +20,8 @@ class TokenFile {
   TokenFile(std::string path, std::string token)
       : path_(std::move(path)), token_(std::move(token)) {}
 
-  // Returns the last token while the file has none, as when `>` has just emptied it.
+  // Returns the last token while the file has none, as when `>` has just emptied it. A pipe is
+  // read only by Open.
   std::string Read();
 
  private:
