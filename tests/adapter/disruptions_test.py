@@ -201,6 +201,16 @@ class RunnerDisruptionTest(DisruptionCase):
         site.report(site.create("later"))
         self.assertEqual(site.lines("runs"), [*before, "1"])
 
+    def test_a_script_outlasts_an_outage(self):
+        site = self.site
+        runner = site.runner("echo >>runs; until [ -e go ]; do sleep 0.05; done")
+        site.lines("runs", 1)
+        with self.outage():
+            site.await_log(runner, "could not renew the lease, which has time left")
+        (site.root / "go").touch()
+        self.assertEqual(site.message(self.zone), "")
+        self.assertEqual((site.lines("runs"), site.log(runner).count('"leading"')), ([""], 1))
+
     def test_it_keeps_its_term_through_a_rolling_restart(self):
         site = self.site
         balancer = Balancer(site.cleanup, site.ports)

@@ -28,7 +28,7 @@ class OutputTest(unittest.TestCase):
             printf 'pg://u:hu' >&2; """ + WAIT + "; printf 'sh@h done' >&2")
         zone = site.create("zone")
         site.await_log(runner, "password=")
-        self.assertEqual(self.logged(runner, zone, "stderr"), ["step 1", "password=***"])
+        self.assertEqual(self.logged(runner, zone, "stderr"), ["step 1\ufffd", "password=***"])
         (site.root / "go").touch()
         self.assertEqual(site.message(zone), "")
         self.assertEqual(self.logged(runner, zone, "stderr")[2:], ["pg://u:***@h done"])
@@ -74,6 +74,44 @@ class OutputTest(unittest.TestCase):
         table = site.client([site.halo, "get", "zones", "--reports"])
         table.wait(60)
         self.assertIn("over quota", site.log(table))
+
+    def test_a_summary_has_the_last_line_that_says_something(self):
+        site = self.site
+        site.runner(r"""exec >&2; case $(cat) in
+            *framed*) printf '\033[31m%s\033[0m\n' ╷ '│ Error: no quota' '│ ' '│   on main.tf' ╵;;
+            *traced*) set -x; echo disk is full;;
+            *silent*) set -ex; true; test -e key;; esac; exit 1""", "--backoff=1h")
+        for name in ("framed", "traced", "silent"):
+            site.report(site.create(name))
+        table = site.client([site.halo, "get", "zones", "--reports"])
+        table.wait(60)
+        for row in ("framed.* False +Error: no quota ", "traced.* False +disk is full ",
+                    r"silent.* False +\+ test -e key "):
+            self.assertRegex(site.log(table), row)
+
+    def test_bad_bytes_are_marked_and_whole_sequences_go_but_no_secret_shows(self):
+        site = self.site
+        lines = {r"ung\374ltig: password=hush": "ung\ufffdltig: password=***",
+                 r"see \033]8;;http://docs\033\\this\033]8;;\033\\ page": "see this page",
+                 r"\033]0;title\007\0337bold\033(B\033[m\0338": "bold",
+                 r"token\033(B\033]8;;\007=hush": "token=***",
+                 r"pass\377word=hush": "password=***",
+                 r"a hush-\377gr\303\274n": "a ***",
+                 r"b hush-gr\374n": "b ***",
+                 r"c \033hush-\033]0;\007gr\303\274n": "c ***",
+                 r"d \033]hush-gr\303\274n": "d ]***"}
+        runner = site.runner("".join(f"printf '{line}\\n' >&2; " for line in lines) + "false",
+                             "--backoff=1h")
+        zone = site.create("zone", password="hush-grün")
+        self.assertEqual(site.message(zone).split(": ", 1)[1].split("\n"), [*lines.values()])
+        self.assertEqual(self.logged(runner, zone, "stderr"), [*lines.values()])
+
+    def test_a_byte_order_mark_before_the_data_is_skipped(self):
+        site = self.site
+        runner = site.runner(r"""printf '\357\273\277{\n"password": [\n"hush"\n]}\n'""")
+        zone = site.create("zone")
+        self.assertEqual(site.report(zone)["data"], {"password": ["hush"]})
+        self.assertEqual(self.logged(runner, zone, "stdout"), ['{"password":"***"}'])
 
     def test_the_log_of_a_run_is_bounded(self):
         site = self.site

@@ -5,8 +5,11 @@
 
 #include "api/cli/adapter/applied_generations.h"
 #include "api/cli/adapter/commands.h"
+#include "api/cli/adapter/patient_leases.h"
 #include "api/cli/adapter/work_queue.h"
 #include "api/common/runner_lease.h"
+#include "engine/leader/candidate.h"
+#include "tests/support/clocks.h"
 
 namespace api::cli::adapter {
 namespace {
@@ -237,6 +240,96 @@ TEST(AppliedGenerationsTest, OnlyTheLastRemovedResourcesStayKnown) {
   }
   EXPECT_EQ(applied.HigherThan("0", 1, {}), std::nullopt);
   EXPECT_EQ(applied.HigherThan("1", 1, {}), 2);
+}
+
+// A runner's term, on a clock that the test moves. This class is also the server.
+class TermInOutage : public engine::Leases {
+ public:
+  TermInOutage(const LeaseTimes& times, bool calls_hang)
+      : calls_hang_(calls_hang),
+        leases_(*this, times, clock_),
+        candidate_(std::bind_front(&TermInOutage::Ask, this),
+                   {.lease = "dns", .ttl = times.elector_ttl, .clock = &clock_}) {
+    candidate_.TryToWin("first", [this](const auto& won, auto /*pause*/) { term_ = won; });
+    renewal_ = candidate_.Begin(term_);
+  }
+
+  // Returns whether the term outlasts that time. If not, the clock stops at the term's end.
+  bool Outlasts(engine::Duration time, bool is_away) {
+    is_away_ = is_away;
+    for (const auto end = engine::Deadline::After(time, clock_); term_->valid() && !end.HasPassed();
+         clock_.Advance(std::chrono::milliseconds(10))) {
+      if (renewal_.HasPassed()) {
+        candidate_.Renew(term_, [this](engine::Deadline next) { renewal_ = next; });
+      }
+    }
+    return term_->valid();
+  }
+  engine::Duration FromEndToSuccessor() const { return expiry_ - term_->until(); }
+
+  absl::StatusOr<engine::LeaseAnswer> Acquire(const std::string& /*name*/,
+                                              const std::string& /*holder*/, engine::Duration ttl,
+                                              engine::Deadline deadline) override {
+    return Renew({}, ttl, deadline);
+  }
+  absl::StatusOr<engine::LeaseAnswer> Renew(const engine::Fence& /*term*/, engine::Duration ttl,
+                                            engine::Deadline deadline) override {
+    if (is_away_) {
+      clock_.Advance(calls_hang_ ? deadline.Remaining() : engine::Duration());
+      return absl::UnavailableError("away");
+    }
+    expiry_ = clock_.SinceBoot() + ttl;
+    return engine::LeaseAnswer{true, 1, {}, {}};
+  }
+  absl::Status Release(const engine::Fence& /*term*/, engine::Deadline /*deadline*/) override {
+    return absl::OkStatus();
+  }
+
+ private:
+  void Ask(engine::LeaseCall call, const engine::Fence& term,
+           const engine::LeaseCalls::Done& done) {
+    done(leases_.CallForAll(call, {&term, 1}, candidate_.options().ttl,
+                            engine::Deadline::After(candidate_.interval(), clock_))[0]);
+  }
+
+  const bool calls_hang_;
+  bool is_away_ = false;
+  support::HandClock clock_;
+  PatientLeases leases_;
+  engine::Candidate candidate_;
+  std::shared_ptr<engine::Term> term_;
+  engine::Deadline renewal_ = engine::Deadline::Infinite();
+  engine::Duration expiry_ = {};
+};
+
+TEST(PatientLeasesTest, ATermOutlastsAnOutageAndLeavesTheWholeGracePeriod) {
+  using std::chrono::seconds;
+  for (const seconds grace : {seconds(1), seconds(15), seconds(60), seconds(59 * 60)}) {
+    for (const bool calls_hang : {false, true}) {
+      const LeaseTimes times = LeaseTimes::Of(std::nullopt, grace);
+      EXPECT_EQ(times.grace_without_lease, grace);
+      TermInOutage term(times, calls_hang);
+      for (const seconds phase : {seconds(4), seconds(7), seconds(9)}) {
+        EXPECT_TRUE(term.Outlasts(phase, /*is_away=*/false));
+        EXPECT_TRUE(term.Outlasts(seconds(35), /*is_away=*/true));
+      }
+      EXPECT_FALSE(term.Outlasts(seconds(60), /*is_away=*/true));
+      EXPECT_GT(term.FromEndToSuccessor(), grace);
+    }
+  }
+}
+
+TEST(PatientLeasesTest, ALeaseWithoutRoomShortensTheGracePeriod) {
+  using std::chrono::seconds;
+  EXPECT_EQ(LeaseTimes::Of(std::nullopt, kNever).ttl, kLongestLease);
+  for (const seconds ttl : {seconds(1), seconds(15), seconds(30), seconds(90), seconds(3600)}) {
+    const LeaseTimes times = LeaseTimes::Of(ttl, kNever);
+    TermInOutage term(times, /*calls_hang=*/false);
+    EXPECT_TRUE(term.Outlasts(seconds(20), /*is_away=*/false));
+    EXPECT_FALSE(term.Outlasts(ttl, /*is_away=*/true));
+    EXPECT_GT(term.FromEndToSuccessor(), times.grace_without_lease);
+    EXPECT_GE(times.grace_without_lease, engine::Duration(ttl) / 6);
+  }
 }
 
 }  // namespace

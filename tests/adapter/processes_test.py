@@ -38,7 +38,7 @@ class ProcessesTest(unittest.TestCase):
         self.assertFalse(self.lock.exists())
 
     def test_the_session_of_a_killed_runner_gets_its_time_too(self):
-        self.start_tool("sleep 0.3", "--lease-ttl=1h").kill()
+        self.start_tool("sleep 3", "--grace-period=1m").kill()
         until(lambda: not is_alive(self.site.lines("tools")[0]), "the tool ends")
         self.assertFalse(self.lock.exists())
 
@@ -51,6 +51,7 @@ class ProcessesTest(unittest.TestCase):
 
     def test_a_grace_period_ends_with_the_lease(self):
         runner = self.start_tool("sleep 600", "--lease-ttl=1s", "--grace-period=1h")
+        self.assertIn("a command gets only", self.site.log(runner))
         runner.terminate()
         self.site.replicas[0].send_signal(signal.SIGSTOP)
         until(lambda: not is_alive(self.site.lines("tools")[0]), "the tool is killed")

@@ -5,6 +5,7 @@ import contextlib
 import http.client
 import http.server
 import itertools
+import os
 import re
 import threading
 import unittest
@@ -140,6 +141,29 @@ class SupervisedTest(unittest.TestCase):
         self.put_token()
         self.assertEqual(site.report(zone)["conditions"][0]["status"], "True")
         until(lambda: get("/readyz")[0] == 200, "the runner is ready")
+
+    def test_a_script_outlasts_a_short_time_without_the_watch(self):
+        site, hold = self.site, self.site.root / "hold"
+        hold.touch()
+        zone = site.create("shop")
+        runner = self.start(NOTE_RUN)
+        site.lines("runs", 1)
+        self.revoke(self.token_id)
+        site.await_log(runner, "could not watch")
+        site.await_log(runner, "could not renew the lease, which has time left")
+        self.put_token()
+        hold.unlink()
+        self.assertEqual((site.message(zone), site.lines("runs")), ("", ["shop 1"]))
+
+    def test_a_named_pipe_is_read_once(self):
+        site = self.site
+        self.file.rename(site.root / "kept")
+        os.mkfifo(self.file)
+        site.start(["sh", "-c", "exec cat kept >token"])
+        runner = self.start("true")
+        site.await_log(runner, '"leading"')
+        self.assertEqual(site.message(site.create("shop")), "")
+        self.assertNotIn("token file", site.log(runner))
 
     def test_it_stays_alive_while_the_server_is_away(self):
         site = self.site

@@ -33,7 +33,7 @@ struct RunFlags {
   std::string timeout = "5m";
   std::string backoff = "1s";
   std::string resync = "10m";
-  std::string lease_ttl = "15s";
+  std::optional<std::string> lease_ttl;
   std::string grace_period;
   std::optional<std::string> token_file;
   std::string listen;
@@ -49,19 +49,37 @@ absl::StatusOr<engine::Duration> DurationOfFlag(const char* flag, const std::str
   return *parsed;
 }
 
+absl::StatusOr<LeaseTimes> LeaseTimesOf(const RunFlags& flags) {
+  std::optional<engine::Duration> ttl;
+  std::optional<engine::Duration> grace;
+  if (flags.lease_ttl) {
+    ASSIGN_OR_RETURN(ttl, DurationOfFlag("--lease-ttl", *flags.lease_ttl));
+  }
+  if (!flags.grace_period.empty()) {
+    ASSIGN_OR_RETURN(grace, DurationOfFlag("--grace-period", flags.grace_period));
+  }
+  if (ttl && (*ttl < std::chrono::seconds(1) || *ttl > kLongestLease)) {
+    return absl::InvalidArgumentError("--lease-ttl must be from 1s to 1h");
+  }
+  const LeaseTimes times = LeaseTimes::Of(ttl, grace);
+  if (times.grace_without_lease < times.grace) {
+    const std::chrono::duration<double> left = times.grace_without_lease;
+    engine::Log(
+        engine::Severity::kWarning,
+        absl::StrFormat("if this runner is killed or loses its lease, a command gets only "
+                        "%gs of --grace-period; for all of it, --lease-ttl must be a minute "
+                        "longer than that period, and can be at most 1h",
+                        left.count()));
+  }
+  return times;
+}
+
 absl::StatusOr<Settings> SettingsOf(const RunFlags& flags) {
   Settings settings;
   ASSIGN_OR_RETURN(settings.timeout, DurationOfFlag("--timeout", flags.timeout));
   ASSIGN_OR_RETURN(settings.backoff, DurationOfFlag("--backoff", flags.backoff));
   ASSIGN_OR_RETURN(settings.resync, DurationOfFlag("--resync", flags.resync));
-  ASSIGN_OR_RETURN(settings.lease_ttl, DurationOfFlag("--lease-ttl", flags.lease_ttl));
-  settings.grace_period = settings.time_after_term();
-  if (!flags.grace_period.empty()) {
-    ASSIGN_OR_RETURN(settings.grace_period, DurationOfFlag("--grace-period", flags.grace_period));
-  }
-  if (settings.lease_ttl < std::chrono::seconds(1) || settings.lease_ttl > std::chrono::hours(1)) {
-    return absl::InvalidArgumentError("--lease-ttl must be from 1s to 1h");
-  }
+  ASSIGN_OR_RETURN(settings.lease_times, LeaseTimesOf(flags));
   // More commands would exceed the usual limit of 1,024 open files.
   if (flags.parallel < 1 || flags.parallel > 64) {
     return absl::InvalidArgumentError("--parallel must be from 1 to 64");
@@ -186,9 +204,11 @@ void AddCommands(Command& halo) {
   run.Add("--timeout", &flags.timeout, "how long a command may run (5m)");
   run.Add("--backoff", &flags.backoff, "the wait before the first retry, which then doubles (1s)");
   run.Add("--resync", &flags.resync, "the wait before a success is applied again (10m)");
-  run.Add("--lease-ttl", &flags.lease_ttl, "how long the others wait for a dead runner (15s)");
+  run.Add("--lease-ttl", &flags.lease_ttl,
+          "how long the others wait for a dead runner (1m plus --grace-period)");
   run.Add("--grace-period", &flags.grace_period,
-          "how long a command has between SIGTERM and SIGKILL (a sixth of --lease-ttl)");
+          "how long a command has between SIGTERM and SIGKILL (2.5s, or a sixth of a given "
+          "--lease-ttl)");
   run.Add("--ignore-children", &flags.ignores_children,
           "run an owner's `delete` although its children are still there");
   run.Add("--token-file", &flags.token_file,

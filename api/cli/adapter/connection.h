@@ -22,6 +22,7 @@ struct Answer {
   JsonValue body = nullptr;
   std::string error = {};
   bool is_temporary = false;  // The same request may succeed later.
+  bool has_retry_after = false;
   bool is_fenced = false;
   std::string lost_write = {};  // It is the value of X-Halo-Lost-Write.
   bool has_children = false;

@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "api/cli/adapter/run_secrets.h"
+#include "api/cli/adapter/subprocess.h"
 #include "api/cli/core/flags.h"
 #include "api/cli/core/terminal.h"
 #include "api/common/shortened.h"
+#include "engine/audit/audit_text.h"
 #include "engine/base/text.h"
 #include "schemas/text_mask.h"
 
@@ -32,7 +34,8 @@ class StreamLog {
   void Add(const std::string& bytes) {
     text_ += bytes;
     // The data of a report is masked by its structure, which needs all of it.
-    if (stream_ == std::string_view("stdout") && engine::Trim(text_, " \t\r\n").starts_with('{')) {
+    if (stream_ == std::string_view("stdout") &&
+        engine::Trim(WithoutByteOrderMark(text_), " \t\r\n").starts_with('{')) {
       return;
     }
     PassWholeLines();
@@ -40,7 +43,8 @@ class StreamLog {
 
   // A line that was cut may end in half a secret, so it is left out.
   void End(bool was_cut) {
-    if (done_ == 0 && ParseJson(text_, JsonNumbers::kExact).ok()) {
+    if (done_ == 0 &&
+        ParseJson(engine::ValidAuditText(WithoutByteOrderMark(text_)), JsonNumbers::kExact).ok()) {
       Pass(MaskedOutput(text_, secrets_));
     } else {
       text_ += was_cut ? "" : "\n";
@@ -56,7 +60,7 @@ class StreamLog {
     for (std::size_t end = 0;
          lines_ <= kMaxLoggedLines && (end = text_.find('\n', done_)) != std::string::npos;
          done_ = end + 1) {
-      Pass(mask_.Line(PlainText(text_.substr(done_, end - done_))));
+      Pass(MaskedLine(text_.substr(done_, end - done_), mask_));
     }
   }
 

@@ -1,22 +1,23 @@
 #include "api/cli/adapter/run_secrets.h"
 
+#include <algorithm>
 #include <cstring>
 
 #include <re2/re2.h>
 #include <unistd.h>
 
+#include "api/cli/core/flags.h"
 #include "api/cli/core/terminal.h"
-#include "api/cli/resources/resource_client.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/spec_schema/passwords.h"
 #include "api/spec_schema/spec_secrets.h"
-#include "schemas/text_mask.h"
+#include "engine/audit/audit_text.h"
+#include "engine/base/bytes.h"
+#include "engine/base/text.h"
 
 namespace api::cli::adapter {
 namespace {
-
-constexpr engine::Duration kSchemaLifetime = std::chrono::minutes(1);
 
 // A variable such as PWD or KUBECONFIG has the path of a file, which is no secret.
 std::vector<std::string> SecretsOfEnvironment() {
@@ -30,59 +31,108 @@ std::vector<std::string> SecretsOfEnvironment() {
   return schemas::SecretsIn(variables, MaskFlags().words());
 }
 
-}  // namespace
-
-std::vector<std::string> RunSecrets::Of(const std::string& input, const ReadJson& read) {
-  static const std::vector<std::string> of_environment = SecretsOfEnvironment();
-  const JsonValue value =
-      ParseJson(input, JsonNumbers::kNearest, /*allow_nul=*/true).value.value_or(nullptr);
-  const std::vector<std::string> of_input =
-      schemas::SecretsIn(value, MaskFlags().words(), PasswordsWithin(value, read));
-  SecretValues secrets(of_input.begin(), of_input.end());
-  secrets.insert(of_environment.begin(), of_environment.end());
-  return WithEncodings(secrets);
-}
-
-JsonValue RunSecrets::PasswordsWithin(const JsonValue& value, const ReadJson& read) {
+// Returns a mask for the passwords of all resources within `value`.
+JsonValue PasswordsWithin(const JsonValue& value, const SchemaOfKind& schema_of) {
+  JsonObject mask;
   if (const std::string kind = TextAt(value, "kind");
       !kind.empty() && !MapAt(value, "spec").empty()) {
-    KeptSchema& kept = schemas_[kind];
-    if (kept.expiry.HasPassed()) {
-      // The last known schema outlasts an outage.
-      kept.schema =
-          resources::SchemaIn(read("/api/v1/kinds/" + PercentEncode(kind))).value_or(kept.schema);
-      kept.expiry = engine::Deadline::After(kSchemaLifetime);
-    }
-    JsonObject mask;
-    mask["spec"] = PasswordsIn(kept.schema.get(), ValueAt(value, "spec"));
+    mask["spec"] = PasswordsIn(schema_of(kind), ValueAt(value, "spec"));
     return mask;
   }
-  JsonObject mask;
   for (const auto& member : MapAt(value, "")) {
     if (member.key() != "data") {
-      mask[member.key()] = PasswordsWithin(member.value(), read);
+      mask[member.key()] = PasswordsWithin(member.value(), schema_of);
     }
   }
   const JsonArray& items = ListAt(value, "");
   for (std::size_t i = 0; i < items.size(); ++i) {
-    mask[std::to_string(i)] = PasswordsWithin(items[i], read);
+    mask[std::to_string(i)] = PasswordsWithin(items[i], schema_of);
   }
   return mask;
 }
 
-std::string PlainText(std::string written) {
-  static const RE2 sequence(R"(\x1b\[[0-?]*[ -/]*[@-~])", RE2::Latin1);
-  RE2::GlobalReplace(&written, sequence, "");
-  return PrintableLines(written);
+// A secret that is printed in another encoding than UTF-8 is recognized by its ASCII characters.
+void AddAsciiForms(const SecretValues& secrets, std::vector<std::string>& forms) {
+  for (std::string secret : secrets) {
+    if (std::erase_if(secret, [](unsigned char byte) { return byte >= 0x80; }) > 0 &&
+        secret.size() >= schemas::kShortestKnownValue) {
+      forms.push_back(std::move(secret));
+    }
+  }
 }
 
-std::string MaskedOutput(const std::string& written, const std::vector<std::string>& secrets) {
-  const std::string plain = PlainText(written);
-  schemas::TextMask mask(MaskFlags().words(), secrets);
+// Of a sequence that is unknown or has no end, the text stays. It may be the start of a secret,
+// whose rest the mask would not recognize.
+std::string WithoutSequences(std::string written) {
+  static const RE2 sequence(R"(\x1b\[[0-?]*[ -/]*[@-~])"                 // Colours and moves.
+                            R"(|\x1b[\]PX^_][^\a\x1b\n]*(?:\a|\x1b\\))"  // Links and titles.
+                            R"(|\x1b[()*+][0-2AB]|\x1b%[@G])"            // Character sets.
+                            R"(|\x1b[78=>M\\])"  // The cursor and the keypad.
+                            R"(|\xef\xbb\xbf)",  // A byte-order mark.
+                            RE2::Latin1);
+  RE2::GlobalReplace(&written, sequence, "");
+  return written;
+}
+
+// Takes each line of `joined` from `marked` instead, if the two differ only by U+FFFD.
+std::string WithMarksOf(std::string_view marked, std::string_view joined) {
+  const auto take_line = [](std::string_view& text) {
+    const std::string_view line = text.substr(0, std::min(text.find('\n'), text.size()) + 1);
+    text.remove_prefix(line.size());
+    return line;
+  };
+  const auto bare = [](std::string_view line) { return Substitute(line, {{"\uFFFD", ""}}); };
+  std::string text;
+  while (!marked.empty() || !joined.empty()) {
+    const std::string_view with_marks = take_line(marked);
+    const std::string_view without = take_line(joined);
+    text += bare(with_marks) == bare(without) ? with_marks : without;
+  }
+  return text;
+}
+
+// U+FFFD could split a secret or its name. So it stays only where the mask then hides the same as
+// it does without the bad bytes.
+template <typename Hide>
+std::string MaskedPlainText(const std::string& written, schemas::TextMask& mask, const Hide& hide) {
+  const std::string plain = WithoutSequences(written);
+  if (engine::IsUtf8(plain)) {
+    return hide(mask, PrintableLines(plain));
+  }
+  schemas::TextMask trial = mask;
+  const std::string marked = hide(trial, PrintableLines(engine::ValidAuditText(plain)));
+  return WithMarksOf(marked, hide(mask, PrintableLines(plain)));
+}
+
+std::string MaskedTextOrJson(schemas::TextMask& mask, const std::string& plain) {
   const JsonParse json = ParseJson(plain, JsonNumbers::kExact);
   return mask.Text(
       json.value ? CanonicalJson(schemas::Masked(*json.value, schemas::MaskOf(*json.value, mask)))
                  : plain);
+}
+
+}  // namespace
+
+std::vector<std::string> SecretsOfRun(const std::string& input, const SchemaOfKind& schema_of) {
+  static const std::vector<std::string> of_environment = SecretsOfEnvironment();
+  const JsonValue value =
+      ParseJson(input, JsonNumbers::kNearest, /*allow_nul=*/true).value.value_or(nullptr);
+  const std::vector<std::string> of_input =
+      schemas::SecretsIn(value, MaskFlags().words(), PasswordsWithin(value, schema_of));
+  SecretValues secrets(of_input.begin(), of_input.end());
+  secrets.insert(of_environment.begin(), of_environment.end());
+  std::vector<std::string> forms = WithEncodings(secrets);
+  AddAsciiForms(secrets, forms);
+  return forms;
+}
+
+std::string MaskedLine(const std::string& written, schemas::TextMask& mask) {
+  return MaskedPlainText(written, mask, std::mem_fn(&schemas::TextMask::Line));
+}
+
+std::string MaskedOutput(const std::string& written, const std::vector<std::string>& secrets) {
+  schemas::TextMask mask(MaskFlags().words(), secrets);
+  return MaskedPlainText(written, mask, MaskedTextOrJson);
 }
 
 }  // namespace api::cli::adapter

@@ -6,6 +6,7 @@
 
 #include <unistd.h>
 
+#include "api/cli/adapter/patient_leases.h"
 #include "api/cli/adapter/remote_leases.h"
 #include "api/cli/adapter/subject.h"
 #include "api/cli/adapter/subprocess.h"
@@ -111,7 +112,8 @@ class Runner {
   explicit Runner(const Settings& settings)
       : settings_(settings),
         queue_(settings.parallel, settings.backoff),
-        leases_(settings.server, [this](const std::string& why) { GiveUp(why); }) {}
+        leases_(settings.server, [this](const std::string& why) { GiveUp(why); }),
+        patient_leases_(leases_, settings.lease_times) {}
 
   // Keeps the queue current, and campaigns once it has the first list.
   void Watch(resources::ResourceClient& client) {
@@ -130,6 +132,9 @@ class Runner {
             Campaign();
             return true;
           });
+      if (is_watching_) {
+        leads_blind_until_ = engine::SystemClock().SinceBoot() + settings_.lease_times.patience;
+      }
       is_watching_ = false;
       engine::Log(engine::Severity::kWarning, "could not watch",
                   {{"why", engine::MessageOf(ended)}});
@@ -168,13 +173,19 @@ class Runner {
   }
 
  private:
+  // An outage of the database can end the watch too, and that alone must not end the commands.
+  bool MayLead() const {
+    return is_watching_ ||
+           (queue_.IsOpen() && engine::SystemClock().SinceBoot() < leads_blind_until_.load());
+  }
+
   void Campaign() {
     const engine::MutexLock lock(mutex_);
     if (!elector_) {
-      elector_.emplace(leases_,
+      elector_.emplace(patient_leases_,
                        engine::Elector::Options{.lease = settings_.lease,
-                                                .ttl = settings_.lease_ttl,
-                                                .may_lead = [this] { return is_watching_.load(); }},
+                                                .ttl = settings_.lease_times.elector_ttl,
+                                                .may_lead = [this] { return MayLead(); }},
                        [this](engine::Term& term) {
                          const engine::MutexLock leading(leading_);
                          Lead(settings_, term, leases_.token(), queue_, applied_);
@@ -193,7 +204,9 @@ class Runner {
   WorkQueue queue_;
   AppliedGenerations applied_;
   RemoteLeases leases_;
+  PatientLeases patient_leases_;
   std::atomic<bool> is_watching_ = false;
+  std::atomic<engine::Duration> leads_blind_until_ = engine::Duration();  // Counted from the boot.
   std::atomic<bool> has_failed_ = false;
   engine::Mutex leading_;  // It is locked while the workers of a term exist.
   engine::Mutex mutex_;

@@ -19,6 +19,7 @@
 #include "api/cli/adapter/session.h"
 #include "api/cli/core/terminal.h"
 #include "api/common/json.h"
+#include "api/common/text_file.h"
 #include "engine/base/deadline.h"
 #include "engine/base/disk.h"
 #include "engine/base/guard.h"
@@ -275,8 +276,10 @@ class Subprocess {
       return Failure("Failed", absl::StrFormat("the command exited with %d", code));
     }
     // A filter completes the output after the exit, whereas a background job would spoil it.
-    const bool is_whole = ParseJson(output_.text, JsonNumbers::kExact).ok();
-    return {.output = is_whole ? output_.text : output_.text.substr(0, output_bytes_at_exit_),
+    const bool is_whole = ParseJson(WithoutByteOrderMark(output_.text), JsonNumbers::kExact).ok();
+    const std::string output =
+        is_whole ? output_.text : output_.text.substr(0, output_bytes_at_exit_);
+    return {.output = std::string(WithoutByteOrderMark(output)),
             .errors = errors_.text,
             .secrets = invocation_.secrets};
   }
@@ -308,10 +311,14 @@ void RunResult::Fail(const char* why, std::string what) {
   if (!end_of_output.empty()) {
     message += ": " + end_of_output;
   }
-  // Summaries show the last line.
+  // Summaries show the last line that says something.
   if (!end_of_errors.empty()) {
     message += (end_of_output.empty() ? ": " : "\nstandard error: ") + end_of_errors;
   }
+}
+
+std::string_view WithoutByteOrderMark(std::string_view output) {
+  return output.substr(output.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0);
 }
 
 RunResult RunCommand(Invocation invocation) {

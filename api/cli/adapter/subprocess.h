@@ -45,6 +45,9 @@ struct RunResult {
   std::vector<std::string> secrets = {};  // They are those of the invocation.
 };
 
+// Tools from Windows print such a mark before their JSON. Never blocks.
+std::string_view WithoutByteOrderMark(std::string_view output);
+
 // Runs the program without a shell and without Halo's credentials, in a new session. The whole
 // session ends before the call returns, and also if this process dies.
 RunResult RunCommand(Invocation invocation);

@@ -5,6 +5,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/cli/adapter/connection.h"
+#include "api/cli/adapter/kind_schemas.h"
 #include "api/cli/adapter/run_log.h"
 #include "api/cli/adapter/run_secrets.h"
 #include "api/cli/adapter/subject.h"
@@ -26,7 +27,7 @@
 namespace api::cli::adapter {
 namespace {
 
-constexpr std::chrono::seconds kRepeatTime(30);
+constexpr std::chrono::seconds kRepeatTime(60);
 constexpr engine::Duration kLongestRepeatPause = std::chrono::seconds(2);
 // A page of reports, and an event of the watch, nest `data` in further levels.
 constexpr std::size_t kLevelsAroundData = 4;
@@ -179,16 +180,15 @@ class Worker {
     if (std::exchange(job.hash_of_other_reports, hash) == hash && job.is_early) {
       return JobEnd::kUnchanged;
     }
+    RETURN_IF_ERROR(schemas_.FillDefaults(std::bind_front(&Worker::GetKind, this), subject));
     return Run(subject, job);
   }
 
  private:
   absl::StatusOr<JobEnd> Run(const Subject& subject, Job& job) {
     Invocation invocation = InvocationFor(subject);
-    invocation.secrets = secrets_.Of(invocation.input, [this](const auto& path) {
-      const Answer answer = connection_.Send("GET", path);
-      return answer.ok() ? answer.body : JsonValue();
-    });
+    invocation.secrets =
+        SecretsOfRun(invocation.input, std::bind_front(&KindSchemas::Find, &schemas_));
     RETURN_IF_ERROR(CheckMayRun(subject));
     LogAbout(subject, engine::Severity::kInfo, "the command starts");
     applied_.Note(job.id, subject.generation(), subject.reported_at());
@@ -311,6 +311,13 @@ class Worker {
     }
   }
 
+  // An open server shows its resources to any caller, but not its kinds, so a 401 can be final.
+  Answer GetKind(const std::string& path) {
+    Answer answer = connection_.Send("GET", path);
+    answer.is_temporary = answer.is_temporary && (answer.status != 401 || answer.has_retry_after);
+    return answer.is_temporary ? Send("GET", path) : answer;
+  }
+
   // The report's age counts, so that restarts neither repeat nor postpone a resync.
   engine::Deadline ResyncAfter(const JsonValue& report) const {
     const engine::Timestamp now = engine::SystemClock().Now();
@@ -326,8 +333,8 @@ class Worker {
             .action = subject.action(),
             .fence = token_,
             .timeout = settings_.timeout,
-            .grace = settings_.grace_period,
-            .grace_without_lease = std::min(settings_.grace_period, settings_.time_after_term()),
+            .grace = settings_.lease_times.grace,
+            .grace_without_lease = settings_.lease_times.grace_without_lease,
             .may_continue = [this, &subject] { return CheckMayRun(subject).ok(); },
             .has_lease = [this] { return HasLease(); }};
   }
@@ -366,7 +373,7 @@ class Worker {
   WorkQueue& queue_;
   AppliedGenerations& applied_;
   Connection connection_;
-  RunSecrets secrets_;
+  KindSchemas schemas_;
 };
 
 }  // namespace

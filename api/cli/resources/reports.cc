@@ -1,9 +1,11 @@
 #include "api/cli/resources/reports.h"
 
 #include <algorithm>
+#include <sstream>
 #include <utility>
 
 #include <absl/strings/str_format.h>
+#include <re2/re2.h>
 
 #include "api/cli/core/report.h"
 #include "api/cli/resources/targets.h"
@@ -19,6 +21,24 @@ namespace {
 
 bool IsNotYet(const JsonValue& condition) {
   return TextAt(condition, "reason") == projections::kNotYetReason;
+}
+
+// Returns the last line that says something, because a script's error comes after its progress.
+// The console's `lastLine` makes the same choice.
+std::string SummaryOf(const std::string& message) {
+  static const RE2 word(R"([\pL\pN])");
+  // This is a trace of `set -x`, or the source code that Terraform quotes in its frame.
+  static const RE2 noise(R"(^((the command|not yet|standard error)[^:]*: )?\++ |^│  )");
+  static const RE2 frame("^│ ");
+  std::string summary = message.substr(message.rfind('\n') + 1);
+  std::istringstream lines(message);
+  for (std::string line; std::getline(lines, line);) {
+    if (RE2::PartialMatch(line, word) && !RE2::PartialMatch(line, noise)) {
+      summary = line;
+    }
+  }
+  RE2::Replace(&summary, frame, "");
+  return summary;
 }
 
 }  // namespace
@@ -98,9 +118,8 @@ void PrintReports(ResourceClient& client, const Kind& kind, const JsonArray& res
     for (const JsonValue& report : ListAt(resource, "status.reports")) {
       JsonObject row = MapAt(report, "");
       row["name"] = FullName(resource) + TenantNote(TenancyAt(resource, "tenancy"), out);
-      // A script's error comes after its progress.
       const std::string failure = texts.Text(FailureIn(report, resource));
-      row["failure"] = ShortenedToBytes(failure.substr(failure.rfind('\n') + 1), kFailureBytes);
+      row["failure"] = ShortenedToBytes(SummaryOf(failure), kFailureBytes);
       const JsonValue data = MapAt(report, "data");
       row["data"] = CanonicalJson(schemas::Masked(data, schemas::MaskOf(data, texts)));
       for (const JsonValue& condition : ListAt(report, "conditions")) {

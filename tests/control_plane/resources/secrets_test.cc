@@ -1,6 +1,7 @@
 // These tests check that the commands and the server hide the same secrets of a resource.
 
 #include "api/cli/adapter/run_secrets.h"
+#include "api/cli/resources/resource_client.h"
 #include "api/common/quoting.h"
 #include "api/identity/base64.h"
 #include "api/spec_schema/passwords.h"
@@ -91,18 +92,16 @@ TEST_P(HiddenSecretsTest, TheServerAddsMasksOnlyIfItIsAsked) {
 
 TEST_P(HiddenSecretsTest, ARunKnowsTheSecretsOfItsInput) {
   Define();
-  int reads = 0;
-  const auto read = [&](const std::string& path) {
-    ++reads;
-    return api::ParseJson(a().Get(path).body).value.value_or(nullptr);
-  };
+  const api::JsonValue definition =
+      api::ParseJson(a().Get("/api/v1/kinds/Vault").body).value.value_or(nullptr);
+  const auto schema = api::cli::resources::SchemaIn(definition).value_or(nullptr);
+  const auto schema_of = [&](const std::string& /*kind*/) { return schema.get(); };
   const std::string input = R"({"resource": {"kind": "Vault", "spec": {"pin": "first"}},
       "targets": {"next": [{"resource": {"kind": "Vault", "spec": {"pin": "second"}}}]},
       "report": {"data": {"url": "pg://ann:third@host", "size": "large"}}})";
   EXPECT_EQ(api::cli::adapter::MaskedOutput("first second third large",
-                                            api::cli::adapter::RunSecrets().Of(input, read)),
+                                            api::cli::adapter::SecretsOfRun(input, schema_of)),
             "*** *** *** large");
-  EXPECT_EQ(reads, 1);
 }
 
 TEST_P(HiddenSecretsTest, ReportsHideTheSecretsOfPresentAndEarlierSpecs) {
@@ -167,8 +166,8 @@ schema:
 
 std::string MaskedForInput(const std::string& input, const std::string& output) {
   return api::cli::adapter::MaskedOutput(
-      output, api::cli::adapter::RunSecrets().Of(
-                  input, [](const std::string& /*path*/) { return api::JsonValue(); }));
+      output,
+      api::cli::adapter::SecretsOfRun(input, [](const std::string& /*kind*/) { return nullptr; }));
 }
 
 TEST(RunSecretsTest, ASecretIsHiddenAsGoAndPythonEscapeIt) {

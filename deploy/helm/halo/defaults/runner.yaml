@@ -24,6 +24,7 @@ egress: []
 # One replica works, and the others stand by.
 replicas: 1
 # The time that a command has between SIGTERM and SIGKILL. The pod gets 30 seconds more.
+# A runner that dies is replaced after this time and a minute.
 gracePeriodSeconds: 15
 # A service account of yours. By default the runner gets one of its own, whose token is not mounted.
 serviceAccountName: ""
