@@ -265,7 +265,7 @@ class TermInOutage : public engine::Leases {
     }
     return term_->valid();
   }
-  engine::Duration FromEndToSuccessor() const { return expiry_ - term_->until(); }
+  engine::Duration FromEndToSuccessor() const { return expiry_ - clock_.SinceBoot(); }
 
   absl::StatusOr<engine::LeaseAnswer> Acquire(const std::string& /*name*/,
                                               const std::string& /*holder*/, engine::Duration ttl,
