@@ -25,7 +25,7 @@ bool IsNotYet(const JsonValue& condition) {
 
 // Returns the last line that says something, because a script's error comes after its progress.
 // The console's `lastLine` makes the same choice.
-std::string SummaryOf(const std::string& message) {
+std::string LastLineWithWords(const std::string& message) {
   static const RE2 word(R"([\pL\pN])");
   // This is a trace of `set -x`, or the source code that Terraform quotes in its frame.
   static const RE2 noise(R"(^((the command|not yet|standard error)[^:]*: )?\++ |^│  )");
@@ -119,7 +119,7 @@ void PrintReports(ResourceClient& client, const Kind& kind, const JsonArray& res
       JsonObject row = MapAt(report, "");
       row["name"] = FullName(resource) + TenantNote(TenancyAt(resource, "tenancy"), out);
       const std::string failure = texts.Text(FailureIn(report, resource));
-      row["failure"] = ShortenedToBytes(SummaryOf(failure), kFailureBytes);
+      row["failure"] = ShortenedToBytes(LastLineWithWords(failure), kFailureBytes);
       const JsonValue data = MapAt(report, "data");
       row["data"] = CanonicalJson(schemas::Masked(data, schemas::MaskOf(data, texts)));
       for (const JsonValue& condition : ListAt(report, "conditions")) {
