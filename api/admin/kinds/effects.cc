@@ -278,9 +278,8 @@ class KindForecast {
             absl::StrFormat("%s %s the default %s, but is missing from ", path,
                             change.is_required ? "is required and has" : "has", change.new_default),
             "; `halo adapter run` gives it to scripts from their next run on, but other adapters "
-            "see "
-            "it only after a spec's next change; to give it to all now, "
-            "write the field into their specs and apply them",
+            "see it only after a spec's next change; to give it to all now, write the field into "
+            "their specs and apply them",
             path);
       case FieldChanges::Type::kDropped:
         return Say("field-dropped", change.specs,
