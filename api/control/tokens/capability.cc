@@ -18,6 +18,9 @@ Response AnswerExchange(TokenService& service, const Call& call) {
   const bool has_section =
       form.IsDelegation() ? has_agents : call.policy.good->workloads.is_configured;
   const std::optional<Response> refusal = form.Refusal();
+  if (refusal && form.NamesResource()) {
+    return *refusal;
+  }
   // A malformed form may have been meant as a delegation.
   if (!has_section && !(refusal && has_agents)) {
     return OAuthError(404, "unsupported_grant_type", "the policy has no " + section);

@@ -95,6 +95,11 @@ std::optional<Response> ExchangeForm::Refusal() const {
     return OAuthError(400, "unsupported_grant_type",
                       std::string("grant_type must be ") + kExchangeGrant);
   }
+  if (fault_ == nullptr && NamesResource()) {
+    return OAuthError(400, "invalid_target",
+                      "Halo issues no tokens for MCP servers or any other resource; give the "
+                      "server another auth.mode than halos");
+  }
   if (const char* fault = fault_ != nullptr ? fault_ : ParameterFault()) {
     return OAuthError(400, "invalid_request", fault);
   }

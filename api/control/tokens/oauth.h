@@ -20,6 +20,8 @@ class ExchangeForm {
   std::string Get(const char* name) const;
   bool IsDelegation() const { return values_.contains("actor_id") || HasSession(); }
   bool HasSession() const;
+  // Whether it asks for a token for an MCP server, which Refusal refuses.
+  bool NamesResource() const { return !Get("resource").empty(); }
   // Returns the 400 if the form or a parameter is malformed.
   std::optional<Response> Refusal() const;
 

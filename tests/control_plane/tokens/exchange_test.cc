@@ -139,6 +139,24 @@ TEST_P(CiTokenTest, TheFirstMatchingRuleOfTheIssuerDecides) {
   EXPECT_EQ(ExchangeOn(a(), OtherToken()).At("/rule"), "cloud");
 }
 
+TEST_P(CiTokenTest, ATokenForAnMcpServerIsRefusedByName) {
+  Replace("policy/halos.yaml", "selfService:",
+          "mcp: {servers: [{id: wiki, url: 'https://wiki.example.com', auth: {mode: halos}}]}\n"
+          "selfService:");
+  Start();
+  const std::string credential = Workload();
+  const auto expect_refused = [this](const std::string& parent) {
+    const Answer answer =
+        PostExchange(a(), ExchangeBody(parent, "&resource=https://wiki.example.com"));
+    EXPECT_EQ(answer.Said(), "400 invalid_target");
+    EXPECT_THAT(answer.At("/error_description"), HasSubstr("no tokens for MCP servers"));
+  };
+  expect_refused(SessionValue(kAlice));
+  expect_refused(credential);
+  Write("policy/halos.yaml", "org: acme");  // It has neither agents nor workloads.
+  expect_refused(SessionValue(kAlice));
+}
+
 TEST_P(CiTokenTest, ABadFormDoesNotUseTheTokenUp) {
   Start();
   std::string form = ExchangeBody(CiToken());
