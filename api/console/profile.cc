@@ -14,7 +14,9 @@ namespace {
 bool UpstreamSpeaks(const JsonValue& upstream, std::string_view protocol) {
   const std::string kind = TextAt(upstream, "kind");
   if (kind == "orchestrator") {
-    return true;  // It may translate between protocols.
+    // Unless it lists its protocols, it may translate any.
+    const policy::NameSet served = policy::NameSetAt(upstream, "serves");
+    return served.empty() || served.contains(protocol);
   }
   if (protocol == "anthropic-messages") {
     return kind == "anthropic" || kind == "bedrock" || kind == "vertex";
@@ -99,8 +101,7 @@ void OwnProfile::WriteProfile(JsonWriter& json) const {
   WriteTexts("models", NamesAt(profile_, "models.allowed"), json);
   json.Key("defaultModel").String(default_model);
   WriteTexts("mcpServers", McpServers(), json);
-  WriteIfSet("sandbox", TextOr(profile_, "permissions.sandbox", TextAt(profile_, "sandbox.mode")),
-             json);
+  WriteIfSet("sandbox", policy::SandboxModeOf(profile_), json);
   json.Key("harnessModels").Value(models);
   json.Key("harnessDefault").Value(defaults).EndObject();
 }

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "api/common/text_file.h"
+#include "api/control/policy/first_policy.h"
 #include "api/import/halos_files.h"
 #include "api/import/lines.h"
 #include "api/policy/evidence/verdicts_file.h"
@@ -121,6 +122,7 @@ absl::Status ReadHalosDirectory(const std::string& dir, const SourceListing& lis
     }
   }
   report.is_new_store = true;
+  RETURN_IF_ERROR(DemandSoundPolicy(sink));
   JournalBuilder journal(sink, now);
   RETURN_IF_ERROR(ReadHalosAudit(audit, journal, report).status());
   for (const HalosPart& part : kHalosParts) {
@@ -152,6 +154,11 @@ absl::Status ReadHalosDirectory(const std::string& dir, const SourceListing& lis
 }
 
 }  // namespace
+
+absl::Status DemandSoundPolicy(engine::LoadSink& sink) {
+  const engine::SideRow mark = {kAwaitsSoundPolicyKey, "yes", std::int64_t{0}, std::monostate()};
+  return sink.AddRows(engine::KeyValueTable(), {&mark, 1});
+}
 
 absl::Status CheckSkippedLine(std::string_view line) {
   const std::string text = engine::ValidAuditText(line);

@@ -36,6 +36,9 @@ struct HalosFile {
   std::uint64_t skipped = 0;
 };
 
+// Marks the new store, so that no server starts on it with a faulty policy (CheckFirstPolicy).
+absl::Status DemandSoundPolicy(engine::LoadSink& sink);
+
 // Halos skips a line that a crash has torn, and a record of another shape. Any other line that
 // cannot be read shows that a tool has rewritten the file, and then this fails.
 absl::Status CheckSkippedLine(std::string_view line);

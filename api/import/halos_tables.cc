@@ -157,6 +157,7 @@ absl::Status CheckHalosHead(engine::SqlTransaction& database, const AuditChain& 
 absl::Status ReadHalosDatabase(engine::SqlTransaction& database, const HalosContents& contents,
                                engine::LoadSink& sink, engine::Timestamp now, Report& report) {
   report.is_new_store = true;
+  RETURN_IF_ERROR(DemandSoundPolicy(sink));
   JournalBuilder journal(sink, now);
   HalosAudit audit{{}, Covers::kRefuse, "restore the older rows of halo_audit from a backup"};
   audit.segments.emplace_back("halo_audit", HalosRowsAsLines(database, kHalosAuditSql));

@@ -221,7 +221,7 @@ absl::Status ResolveProfiles(Policy& policy) {
     if (ancestors > 0) {
       merged = *policy.FindProfile(TextAt(profile->json, "extends"))->resolved;
     }
-    MergeDocument("Profile", profile->json, merged);
+    MergeProfile(profile->json, merged);
     merged.get_object().stable_erase("extends");
     bytes += CanonicalJson(merged).size();
     if (bytes > kMaxMergedBytes) {

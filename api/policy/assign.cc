@@ -6,6 +6,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/identity/user_id.h"
 #include "api/policy/merge.h"
 #include "engine/base/sha256.h"
 
@@ -170,20 +171,22 @@ const Unit* UnitOf(const Policy& policy, std::string_view user, Groups groups) {
   return deepest.empty() ? nullptr : deepest.back();
 }
 
-Names RolesOf(const Policy& policy, Groups groups) {
+Names RolesOf(const Policy& policy, std::string_view user, Groups groups) {
+  const std::string id = CanonicalUser(user);
   Names roles;
   for (const char* role : kRoleNames) {
     const auto holders = policy.identity.roles.find(role);
-    if (holders != policy.identity.roles.end() && ListsAny(holders->second, groups)) {
+    if (holders != policy.identity.roles.end() &&
+        (holders->second.users.contains(id) || ListsAny(holders->second.groups, groups))) {
       roles.emplace_back(role);
     }
   }
   return roles;
 }
 
-std::vector<Grant> GrantsOf(const Policy& policy, Groups groups) {
+std::vector<Grant> GrantsOf(const Policy& policy, std::string_view user, Groups groups) {
   std::vector<Grant> grants;
-  for (std::string& role : RolesOf(policy, groups)) {
+  for (std::string& role : RolesOf(policy, user, groups)) {
     grants.push_back({std::move(role)});
   }
   for (const Team& team : policy.identity.teams) {

@@ -46,9 +46,9 @@ ToggleDecision DecideToggle(const Toggle& toggle, std::string_view user, Groups 
 // Returns the deepest unit that takes the user together with all its ancestors, or null.
 const Unit* UnitOf(const Policy& policy, std::string_view user, Groups groups);
 
-// Returns the roles that `groups` hold, in the order viewer, operator, approver, auditor, admin.
-Names RolesOf(const Policy& policy, Groups groups);
+// Returns a person's roles, in the order viewer, operator, approver, auditor, admin.
+Names RolesOf(const Policy& policy, std::string_view user, Groups groups);
 // Returns those roles as grants, and then the grants of `identity.teams`.
-std::vector<Grant> GrantsOf(const Policy& policy, Groups groups);
+std::vector<Grant> GrantsOf(const Policy& policy, std::string_view user, Groups groups);
 
 }  // namespace api::policy

@@ -342,7 +342,8 @@ class FaultCloser {
       budget.get_object()["limitUSD"] = 0;
     }
     if (TextAt(budget, "action").empty()) {
-      Error(path, "action", "write `action: warn` or `action: enforce`", "it counts as enforce");
+      Error(path, "action", "write `action: warn`, which is Halos' default, or `action: enforce`",
+            "it counts as enforce");
       budget.get_object()["action"] = "enforce";
       document_.filled_in.insert(MemberPath(path, "action"));
     } else {

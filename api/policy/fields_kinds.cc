@@ -171,6 +171,8 @@ constexpr Field TelemetryPart(unsigned traits) {
 constexpr Field EgressPart(unsigned traits) {
   return Record("egress", kEgress, "The network access of harnesses.", kForDevices | traits);
 }
+constexpr Field kSandboxPart =
+    Record("sandbox", kSandbox, "The files that a harness's commands may touch.", kForDevices);
 constexpr Field kAgentsPart =
     Record("agents", kAgentLimits, "Further limits on the agents to which these users delegate.");
 constexpr Field kInstructionsPart = Text(
@@ -193,7 +195,7 @@ constexpr Field kProfile[] = {
     HooksPart(kShown),
     TelemetryPart(kShown),
     EgressPart(kShown),
-    Record("sandbox", kSandbox, "The files that a harness's commands may touch.", kForDevices),
+    kSandboxPart,
     Record("extensions", kExtensions, "Plugins, skills and other additions to harnesses.",
            kForDevices),
     kAgentsPart,
@@ -439,12 +441,21 @@ constexpr Field kScorecard[] = {
     Text("variant", "The name of the file's variant that is judged.", kShown),
     Number("minPass1", "The least `pass1` that the variant needs.").UpTo(1),
     Number("maxRegression", "How far below 0 the variant's `delta` may be.", kKeptEmpty),
+    Number("nonInferiorityMargin",
+           "Halos' bound on the interval of `delta`; Halo cannot judge it, and holds the step.",
+           kKeptEmpty),
+    Number("nonInferiorityAlpha", "The level of the interval for `nonInferiorityMargin`.",
+           kKeptEmpty),
+    Number("maxCostOfPassRatio",
+           "Halos' limit on the cost of a solved task; Halo cannot judge it, and holds the step."),
 };
 constexpr Field kGates[] = {
     Record("guardrails", kGoal,
            "Further guardrails, which replace the experiment's of the same metric.")
         .List(),
     Record("scorecard", kScorecard, "The results of an evaluation that must be good enough."),
+    Number("minCacheReadRatio",
+           "Halos' least share of cached tokens; Halo cannot judge it, and holds the step."),
     Flag("approval", "Whether a person must approve the advance.", kKeptBlank),
 };
 constexpr Field kStep[] = {
@@ -490,8 +501,8 @@ constexpr Field kMembers[] = {
     Texts("users", "The ids of further members; only a unit with a parent may have them."),
 };
 constexpr Field kOverlay[] = {
-    ModelsPart(0), PermissionsPart(0), McpPart(0), HooksPart(0), TelemetryPart(0),
-    EgressPart(0), kInstructionsPart,  kEnvPart,   kAgentsPart,
+    ModelsPart(0), PermissionsPart(0), McpPart(0),        HooksPart(0), TelemetryPart(0),
+    EgressPart(0), kSandboxPart,       kInstructionsPart, kEnvPart,     kAgentsPart,
 };
 constexpr Field kUnit[] = {
     kDocumentVersion,

@@ -44,6 +44,17 @@ constexpr Field kTeam[] = {
 };
 constexpr Field kTeams =
     Record("teams", kTeam, "Grants on resources; a faulty entry grants nothing.").List();
+constexpr Field kRoleBinding[] = {
+    Text("role", "The role that the entry gives.", kRequired)
+        .OneOf("viewer, operator, approver, auditor, admin"),
+    Texts("groups", "The groups whose members get the role; an entry needs this or `users`."),
+    Texts("users", "The ids of people who get the role, in any case."),
+    Any("scope", "Halos' limit to rings or units, which Halo cannot enforce, so it is an error.",
+        kDecides),
+};
+constexpr Field kRoleBindings =
+    Record("roleBindings", kRoleBinding, "Further holders of roles; a faulty entry grants nothing.")
+        .List();
 constexpr unsigned kLimitsLogins = kRestricts | kWarnsIfEmpty | kDecides;
 constexpr Field kIdentity[] = {
     Text("issuer", "The provider's URL, exactly as its discovery document writes it."),
@@ -74,15 +85,14 @@ constexpr Field kIdentity[] = {
     // Any value is decoded, so that a fault costs only its entry.
     kTeams.Element().With(&Field::type, Field::Type::kAny).With(&Field::read_as, &kTeams),
     Any("groupsOverage",
-        "The answer to a token with too many groups to list; Halo always acts as for `deny`."),
+        "The answer to a token with too many groups to list; any value but `deny` is an error."),
     TextOrList("requireAcr", "The classes of authentication, of which a login's `acr` must be one.",
                kLimitsLogins)
         .Like(kClaimValue),
     TextOrList("requireAmr", "The methods, such as `mfa`, of which a login's `amr` must have one.",
                kLimitsLogins)
         .Like(kClaimValue),
-    Carried("roleBindings", "Halos' roles for parts of the company; Halo grants none of them.",
-            kForOthers),
+    Carried(kRoleBindings.name, kRoleBindings.about).With(&Field::read_as, &kRoleBindings),
 };
 constexpr Field kSelfService[] = {
     Flag("enabled", "Whether users may use launchers and ask for access.").Default("false"),

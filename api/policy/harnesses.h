@@ -11,7 +11,7 @@ namespace api::policy {
 
 struct Harness {
   std::string_view name;
-  std::string_view protocol;  // What it speaks to the gateway. Empty if it does not use one.
+  std::string_view protocol;  // What it speaks to the gateway by default, or empty.
   Names features;             // The settings that it can enforce.
 };
 

@@ -45,11 +45,26 @@ void MergeDocument(std::string_view kind, const JsonValue& over, JsonValue& base
   MergeField(*KindRecords().Member(kind), over, base);
 }
 
+void MergeProfile(const JsonValue& over, JsonValue& base) {
+  MergeDocument("Profile", over, base);
+  const std::string mode = SandboxModeOf(over);
+  for (const auto& [section, field] : {std::pair("permissions", "sandbox"), {"sandbox", "mode"}}) {
+    const std::string path = MemberPath(section, field);
+    if (!mode.empty() && TextAt(over, path).empty() && !TextAt(base, path).empty()) {
+      base.at(section).at(field) = mode;
+    }
+  }
+}
+
+std::string SandboxModeOf(const JsonValue& profile) {
+  return TextOr(profile, "permissions.sandbox", TextAt(profile, "sandbox.mode"));
+}
+
 JsonValue WithOverlay(JsonValue profile, const Unit& unit) {
   const JsonValue& overlay = ValueAt(unit.json, "overlay");
   JsonArray servers = ListAt(profile, "mcp.servers");
   std::string instructions = TextAt(profile, "instructions");
-  MergeDocument("Profile", overlay, profile);
+  MergeProfile(overlay, profile);
   // Unlike `extends`, an overlay adds to the servers and the instructions.
   if (!servers.empty()) {
     Unite(ListAt(overlay, "mcp.servers"), servers);

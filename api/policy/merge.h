@@ -24,5 +24,10 @@ JsonValue WithOverlay(JsonValue profile, const Unit& unit);
 
 // Merges `over` into `base` by the rules of `extends`. Both are documents of `kind`.
 void MergeDocument(std::string_view kind, const JsonValue& over, JsonValue& base);
+// Does so for a profile or an overlay, whose sandbox mode replaces that of `base` in both places.
+void MergeProfile(const JsonValue& over, JsonValue& base);
+
+// Returns `permissions.sandbox` of a profile or an overlay, or else its `sandbox.mode`.
+std::string SandboxModeOf(const JsonValue& profile);
 
 }  // namespace api::policy

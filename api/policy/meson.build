@@ -7,7 +7,7 @@ policy_lib = static_library('policy',
         'validate_agents.cc', 'validate_fields.cc', 'validate_overlays.cc', 'validate_units.cc',
         'views.cc', 'watcher.cc', 'workloads.cc', 'yaml_tree.cc'),
   files('fields_kinds.cc', 'fields_root.cc', 'group_order.cc', 'reference.cc',
-        'reference_schema.cc', 'teams.cc'),
+        'reference_schema.cc', 'role_bindings.cc', 'teams.cc'),
   override_options: quick_to_compile,
   include_directories: root_inc,
   dependencies: [pch_dep, common_dep, crypto_dep, identity_dep, re2_dep])

@@ -6,6 +6,7 @@
 
 #include "api/policy/fields.h"
 #include "api/policy/messages.h"
+#include "api/policy/role_bindings.h"
 #include "api/policy/teams.h"
 #include "engine/base/guard.h"
 
@@ -23,11 +24,12 @@ const Kind* FindByName(const std::vector<Kind>& list, const NameIndex& index,
 
 bool Issue::Refuses() const {
   // A refusal would keep the last good policy, in which the faulty entry may still grant something.
-  if (GUARD_AGAINST("teams.fault-is-served", path.starts_with(kTeamsPath))) {
+  if (GUARD_AGAINST("teams.fault-is-served",
+                    path.starts_with(kTeamsPath) || path.starts_with(kRoleBindingsPath))) {
     return false;
   }
-  // An issuer that serves everybody admits nobody, and need not take the rest of the policy along.
-  if (path == "identity.issuer") {
+  // These faults only keep people from logging in, and need not take the rest of the policy along.
+  if (path == "identity.issuer" || path == "identity.groupsOverage") {
     return false;
   }
   return is_error && IsOneOf(path.substr(0, path.find_first_of(".[")),

@@ -46,6 +46,12 @@ struct RequiredClaim {
   Names values;
 };
 
+struct RoleHolders {
+  NameSet groups;
+  NameSet users;  // In the form of CanonicalUser.
+};
+using HoldersByRole = std::map<std::string, RoleHolders, std::less<>>;
+
 struct Team {
   NameSet groups;
   Grant grant;
@@ -58,8 +64,7 @@ struct Identity {
   std::string audience;
   std::string user_claim;
   std::string groups_claim;
-  // The groups of each role. `admin` includes `adminGroups`.
-  std::map<std::string, NameSet, std::less<>> roles;
+  HoldersByRole roles;      // It includes `adminGroups` and `roleBindings`.
   std::vector<Team> teams;  // Faulty entries are left out.
   Names scopes;
   std::string ca_file;

@@ -300,9 +300,9 @@ struct SlipFinder {
 
   // Takes the lines that would be entries of `value`. Inner values have taken theirs before.
   void ClaimDisabledLines(const WrittenValue& value) const {
-    // A team is decoded as any value, so that a fault costs only its entry.
-    const bool is_team = value.is_element && value.field.name == "teams";
-    const Field field = is_team ? value.field.AsRead().Element() : value.field;
+    // A grant is decoded as any value, so that a fault costs only its entry.
+    const bool is_grant = value.is_element && IsOneOf(value.field.name, "teams, roleBindings");
+    const Field field = is_grant ? value.field.AsRead().Element() : value.field;
     auto next = disabled.lower_bound(value.first_line);
     while (next != disabled.end() && next->first < value.end_line) {
       const DisabledLine& line = next->second;

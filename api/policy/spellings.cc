@@ -8,6 +8,7 @@
 
 #include "api/policy/bounds.h"
 #include "api/policy/messages.h"
+#include "api/policy/role_bindings.h"
 #include "api/policy/teams.h"
 #include "engine/base/guard.h"
 #include "engine/base/text.h"
@@ -42,6 +43,12 @@ std::vector<PeopleList> PeopleListsOf(const Policy& policy) {
   }
   for (const std::string& path : role_paths) {
     lists.push_back({&policy.root, path, false, &ListAt(policy.root.json, path)});
+  }
+  // The users of a binding match in any case, so only its groups are listed.
+  std::size_t position = 0;
+  for (const JsonValue& binding : ListAt(policy.root.json, kRoleBindingsPath)) {
+    lists.push_back({&policy.root, ElementPath(kRoleBindingsPath, position++) + ".groups", false,
+                     &ListAt(binding, "groups")});
   }
   add_records(policy.root, kTeamsPath);
   add_records(policy.root, "workloads.rules");

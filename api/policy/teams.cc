@@ -1,5 +1,6 @@
 #include "api/policy/teams.h"
 
+#include "api/policy/role_bindings.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -60,22 +61,26 @@ void CheckTeams(const Document& root, Findings& findings) {
   }
 }
 
-std::map<std::string, NameSet, std::less<>> ReadRoles(const Document& root) {
-  std::map<std::string, NameSet, std::less<>> roles;
+HoldersByRole ReadRoles(const Document& root) {
+  HoldersByRole roles;
   for (const char* role : kRoleNames) {
-    roles[role] = NameSetAt(root.json, MemberPath("identity.roles", role));
+    roles[role] = {GroupsBoundTo(root, role), UsersBoundTo(root, role)};
+    roles[role].groups.merge(NameSetAt(root.json, MemberPath("identity.roles", role)));
   }
-  roles["admin"].merge(NameSetAt(root.json, "identity.adminGroups"));
+  roles["admin"].groups.merge(NameSetAt(root.json, "identity.adminGroups"));
   return roles;
 }
 
 std::size_t DropWithdrawnGrants(Identity& identity, const Document& newer_root) {
   std::size_t dropped = 0;
-  for (const auto& [role, holders] : ReadRoles(newer_root)) {
-    const NameSet& still = holders;
-    dropped += std::erase_if(identity.roles[role], [&still](const std::string& group) {
-      return !GUARD("policy.withdrawn-roles", still.contains(group));
+  const auto keep_only = [&dropped](const NameSet& still, NameSet& names) {
+    dropped += std::erase_if(names, [&still](const std::string& name) {
+      return !GUARD("policy.withdrawn-roles", still.contains(name));
     });
+  };
+  for (const auto& [role, holders] : ReadRoles(newer_root)) {
+    keep_only(holders.groups, identity.roles[role].groups);
+    keep_only(holders.users, identity.roles[role].users);
   }
   const std::vector<Team> newer_teams = ReadTeams(newer_root);
   for (Team& team : identity.teams) {

@@ -14,10 +14,10 @@ std::vector<Team> ReadTeams(const Document& root);
 // Adds an error for each of the others.
 void CheckTeams(const Document& root, Findings& findings);
 
-// Returns the groups of each role, as in Identity::roles.
-std::map<std::string, NameSet, std::less<>> ReadRoles(const Document& root);
+// Returns the holders of each role, as in Identity::roles.
+HoldersByRole ReadRoles(const Document& root);
 
-// Takes each role and each team's grant from the groups that do not have it in `newer_root`, and
+// Takes each role and each team's grant from those who do not have it in `newer_root`, and
 // returns how many it took. A mistake elsewhere in a policy must not keep a withdrawn right alive.
 std::size_t DropWithdrawnGrants(Identity& identity, const Document& newer_root);
 

@@ -8,6 +8,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/quoting.h"
+#include "api/policy/unenforced.h"
 #include "api/policy/views.h"
 #include "engine/base/status_message.h"
 
@@ -66,6 +67,9 @@ void WriteGates(const JsonValue& step, JsonWriter& json) {
   }
   if (ValueAt(step, "gates.scorecard").is_object()) {
     json.String("eval:" + TextAt(step, "gates.scorecard.variant"));
+  }
+  for (const std::string& gate : policy::UnjudgedGates(step)) {
+    json.String(gate);
   }
   if (FlagAt(step, "gates.approval")) {
     json.String("approval");

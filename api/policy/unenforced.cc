@@ -1,29 +1,44 @@
 #include "api/policy/unenforced.h"
 
+#include <absl/strings/str_format.h>
+
 namespace api::policy {
 
 std::vector<Issue> UnenforcedSections(const Policy& policy) {
   std::vector<Issue> warnings;
-  const auto name = [&](const Document& document, const std::string& path) {
+  const auto name = [&](const Document& document, const std::string& path, const char* advice) {
     if (!IsEmptyValue(ValueAt(document.json, path))) {
       const std::string section = &document == &policy.root ? path : "gateway." + path;
-      warnings.push_back({false, section,
-                          "Halo carries " + section + " into the snapshot and does not enforce it",
-                          document.file, document.LineOf(path)});
+      warnings.push_back(
+          {false, section,
+           absl::StrFormat("Halo carries %s into the snapshot and does not enforce it%s", section,
+                           advice),
+           document.file, document.LineOf(path)});
     }
   };
-  for (const char* path : {"vendorAdmin", "cloudAgents", "supplyChain", "mcp", "agents.deniedTools",
-                           "identity.roleBindings"}) {
-    name(policy.root, path);
-  }
-  // Halo refuses a login whose token has too many groups to list, which is what `deny` asks for.
-  if (TextAt(policy.root.json, "identity.groupsOverage") != "deny") {
-    name(policy.root, "identity.groupsOverage");
-  }
+  // Only of the two sections with advice does Halos' own server enforce a part.
+  name(policy.root, "vendorAdmin", "");
+  name(policy.root, "cloudAgents",
+       "; it does not list, limit or cancel their tasks, so do that at each vendor");
+  name(policy.root, "supplyChain", "");
+  name(policy.root, "mcp",
+       "; it issues no tokens for a server with `auth.mode: halos`, so give those another mode");
+  name(policy.root, "agents.deniedTools", "");
   if (policy.gateway) {
-    name(*policy.gateway, "dlp");
+    name(*policy.gateway, "dlp", "");
   }
   return warnings;
+}
+
+Names UnjudgedGates(const JsonValue& step) {
+  Names gates;
+  for (const char* gate :
+       {"scorecard.nonInferiorityMargin", "scorecard.maxCostOfPassRatio", "minCacheReadRatio"}) {
+    if (!ValueAt(step, MemberPath("gates", gate)).is_null()) {
+      gates.emplace_back(gate);
+    }
+  }
+  return gates;
 }
 
 }  // namespace api::policy

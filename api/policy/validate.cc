@@ -7,7 +7,9 @@
 #include "api/policy/fields.h"
 #include "api/policy/governance.h"
 #include "api/policy/messages.h"
+#include "api/policy/role_bindings.h"
 #include "api/policy/teams.h"
+#include "api/policy/unenforced.h"
 #include "api/policy/workloads.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
@@ -43,6 +45,17 @@ void CheckLoginIssuer(const Document& root, const Identity& identity, Findings& 
     findings.Error(root, "identity.issuer",
                    "this issuer serves everybody, so Halo lets nobody log in; set "
                    "identity.allowedDomains or identity.requiredClaims");
+  }
+}
+
+// Halo refuses a login whose token has too many groups to list, which is what `deny` asks for.
+void CheckGroupsOverage(const Document& root, Findings& findings) {
+  constexpr char kPath[] = "identity.groupsOverage";
+  if (!ValueAt(root.json, kPath).is_null() && TextAt(root.json, kPath) != "deny") {
+    findings.Error(root, kPath,
+                   "Halo does not ask Microsoft Graph for groups, so it refuses a login with too "
+                   "many; write `deny`, and make Entra ID send only the application's groups or "
+                   "let SCIM supply them with --scim-authoritative");
   }
 }
 
@@ -160,6 +173,11 @@ void CheckRollout(const Document& rollout, Findings& findings) {
     if (!ParseBake(TextAt(step, "bake"))) {
       findings.Error(rollout, path + ".bake", "bake must be a duration such as 90m, 24h or 14d");
     }
+    for (const std::string& gate : UnjudgedGates(step)) {
+      findings.Warn(rollout, MemberPath(path + ".gates", gate),
+                    "Halo cannot judge this gate, so it holds the step; judge it yourself and run "
+                    "`halo rollout advance`, or remove the field");
+    }
     const std::string strategy = TextAt(step, "strategy");
     if (IsOneOf(strategy, "progressive, blue-green") && TextAt(step, "ring").empty()) {
       findings.Error(rollout, path + ".ring", "a " + strategy + " step needs a ring");
@@ -228,7 +246,9 @@ NameSet ShippedProfiles(const Policy& policy) {
 void Validate(const Policy& policy, const Contents& contents, Findings& findings) {
   CheckFields(policy, findings);
   CheckLoginIssuer(policy.root, policy.identity, findings);
+  CheckGroupsOverage(policy.root, findings);
   CheckTeams(policy.root, findings);
+  CheckRoleBindings(policy.root, findings);
   CheckWorkloads(policy, findings);
   CheckAgents(policy, findings);
   CheckDelegation(policy.root, findings);

@@ -55,11 +55,13 @@ struct OverlayCheck {
   }
 
   void NoLooser(std::string_view path, std::string_view if_unset,
-                std::initializer_list<std::string_view> strictest_first) const {
+                std::initializer_list<std::string_view> strictest_first,
+                std::string_view written_at = {}) const {
     const std::string old_value = TextOr(before, path, if_unset);
     Require(std::ranges::find(strictest_first, TextOr(after, path, if_unset)) <=
                 std::ranges::find(strictest_first, old_value),
-            path, "the value must be at least as strict as " + Quoted(old_value));
+            written_at.empty() ? path : written_at,
+            "the value must be at least as strict as " + Quoted(old_value));
   }
 
   void Subset(const JsonValue& part, const JsonValue& whole, std::string_view path,
@@ -74,7 +76,6 @@ struct OverlayCheck {
 
   void Permissions() const {
     NoLooser("permissions.mode", "default", {"plan", "default", "acceptEdits", "auto"});
-    NoLooser("permissions.sandbox", "off", {"read-only", "workspace-write", "off"});
     Subset(after, before, "permissions.allow", "adds");
     Subset(before, after, "permissions.ask", "drops");
     if (TextAt(before, "egress.default") == "deny" ||
@@ -84,6 +85,15 @@ struct OverlayCheck {
       Subset(after, before, "egress.allowedDomains", "adds");
       Subset(after, before, "egress.presets", "adds");
     }
+  }
+
+  void Sandbox() const {
+    const std::string mode = TextAt(unit.json, "overlay.sandbox.mode");
+    Require(mode.empty() || mode == SandboxModeOf(unit.json.at("overlay")), "sandbox.mode",
+            "the value must be that of permissions.sandbox");
+    NoLooser("permissions.sandbox", "off", {"read-only", "workspace-write", "off"},
+             mode.empty() ? "" : "sandbox.mode");
+    Subset(after, before, "sandbox.writableRoots", "adds");
   }
 
   void ModelsAndAgents() const {
@@ -147,6 +157,7 @@ constexpr CheckedPart kCheckedParts[] = {
     {"permissions", "allow"},
     {"permissions", "ask"},
     {"egress", "default, allowedDomains, presets"},
+    {"sandbox", "writableRoots"},
     {"models", ""},
     {"agents", ""},
     {"telemetry", ""},
@@ -161,6 +172,11 @@ JsonObject PartOfProfile(const JsonValue& profile, const CheckedPart& part) {
     if (part.fields.empty() || IsOneOf(member.key(), part.fields)) {
       fields[member.key()] = member.value();
     }
+  }
+  // The sandbox mode has two places, and the checks read it from this one.
+  if (const std::string mode = SandboxModeOf(profile);
+      IsOneOf("sandbox", part.fields) && !mode.empty()) {
+    fields["sandbox"] = mode;
   }
   return fields;
 }
@@ -216,6 +232,7 @@ bool CheckPartOfProfile(const Allowances& allowed, const JsonValue& base,
     after = {WithOverlay(before, overlay.reduced), bytes + overlay.bytes};
     const OverlayCheck check{allowed, *overlay.unit, before, after.first, findings};
     check.Permissions();
+    check.Sandbox();
     check.ModelsAndAgents();
     check.FixedValues();
     check.Additions();

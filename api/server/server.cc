@@ -7,6 +7,7 @@
 #include "api/common/replica_name.h"
 #include "api/control/budgets/capability.h"
 #include "api/control/enforcement/capability.h"
+#include "api/control/policy/first_policy.h"
 #include "api/dispatch/kind_catalog.h"
 #include "api/http/path_prefix.h"
 #include "api/http/scim_error.h"
@@ -132,6 +133,7 @@ absl::Status Server::Serve(engine::Engine& engine) {
   // No background work may change a store that is then refused.
   RETURN_IF_ERROR(options_.of<AuditCapability>().CheckHead(store_->journal()));
   RETURN_IF_ERROR(CheckStoredTenants(options_.identity.tenant, *store_->main().Last()));
+  RETURN_IF_ERROR(CheckFirstPolicy(options_.of<PolicyCapability>().directory, engine.key_value()));
   const int long_workers = std::max(1, options_.workers / 2);
   workers_ = std::make_unique<Workers>(std::max(1, options_.workers - long_workers),
                                        options_.transport.max_queue, long_workers);

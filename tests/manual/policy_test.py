@@ -63,7 +63,8 @@ TAKEN = [
     "kind: Halos\napiVersion: halos.dev/v1alpha1",
     "selfService: {enabled: yes, launchers: [laptop]}",
     "identity: {allowedDomains: bücher.example, requiredClaims: {level: [3, true]}}",
-    "identity: {groupsOverage: deny, requireAmr: mfa, roleBindings: [{role: viewer}]}",
+    "identity: {groupsOverage: deny, requireAmr: mfa}",
+    "identity: {roleBindings: [{role: viewer, groups: [a], users: [pat@example.com]}]}",
     "supplyChain: {scan: enforce, artifacts: []}\ncloudAgents: {any: {thing: [1]}}",
     "workloads: {audience: halo, issuers: [{name: ci, url: 'http://[::1]:1', tenantClaim: t}],\n"
     "  rules: [{name: r, issuer: ci, match: {t: acme, ref: '[^a-z]*', protected: true},\n"

@@ -10,6 +10,13 @@
 
 namespace api::cli {
 
+struct CheckedPolicy {
+  std::shared_ptr<const policy::Policy> accepted;  // Null if a server would not use it.
+  std::vector<policy::Issue> issues;  // With a warning for each section that is not enforced.
+};
+// Blocks on the disk. Fails only if the directory cannot be read as a policy at all.
+absl::StatusOr<CheckedPolicy> CheckDirectory(const std::string& directory);
+
 // Blocks on the disk. Fails with the policy's issues if a server would refuse it.
 absl::StatusOr<std::shared_ptr<const policy::Policy>> LoadAccepted(const std::string& directory);
 

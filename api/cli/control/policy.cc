@@ -48,34 +48,6 @@ policy::Issue IssueOfLine(std::string_view line) {
   return issue;
 }
 
-struct CheckedPolicy {
-  std::shared_ptr<const policy::Policy> accepted;  // Null if a server would not use it.
-  std::vector<policy::Issue> issues;
-};
-
-absl::StatusOr<CheckedPolicy> CheckDirectory(const std::string& directory) {
-  const auto loaded = policy::Load(directory);
-  if (loaded.ok()) {
-    CheckedPolicy checked{GUARD("cli.refused-policy", !(*loaded)->Refusal()) ? *loaded : nullptr,
-                          (*loaded)->IssuesAt(engine::SystemClock().Now())};
-    std::ranges::move(policy::UnenforcedSections(**loaded), std::back_inserter(checked.issues));
-    return checked;
-  }
-  if (absl::IsNotFound(loaded.status()) && directory == ".") {
-    return absl::NotFoundError(engine::MessageOf(loaded.status()) +
-                               "; run this in a policy directory, or give --policy-dir DIR");
-  }
-  if (!absl::IsInvalidArgument(loaded.status())) {
-    return loaded.status();
-  }
-  CheckedPolicy checked;
-  std::istringstream lines(engine::MessageOf(loaded.status()));
-  for (std::string line; std::getline(lines, line);) {
-    checked.issues.push_back(IssueOfLine(line));
-  }
-  return checked;
-}
-
 void PrintIssues(const CheckedPolicy& checked, std::ostream& out) {
   for (const policy::Issue& issue : checked.issues) {
     const Tone tone = issue.is_error ? Tone::kBad : Tone::kWaiting;
@@ -178,6 +150,29 @@ absl::Status Whoami(const WhoamiFlags& flags, Format format, std::ostream& out) 
 }
 
 }  // namespace
+
+absl::StatusOr<CheckedPolicy> CheckDirectory(const std::string& directory) {
+  const auto loaded = policy::Load(directory);
+  if (loaded.ok()) {
+    CheckedPolicy checked{GUARD("cli.refused-policy", !(*loaded)->Refusal()) ? *loaded : nullptr,
+                          (*loaded)->IssuesAt(engine::SystemClock().Now())};
+    std::ranges::move(policy::UnenforcedSections(**loaded), std::back_inserter(checked.issues));
+    return checked;
+  }
+  if (absl::IsNotFound(loaded.status()) && directory == ".") {
+    return absl::NotFoundError(engine::MessageOf(loaded.status()) +
+                               "; run this in a policy directory, or give --policy-dir DIR");
+  }
+  if (!absl::IsInvalidArgument(loaded.status())) {
+    return loaded.status();
+  }
+  CheckedPolicy checked;
+  std::istringstream lines(engine::MessageOf(loaded.status()));
+  for (std::string line; std::getline(lines, line);) {
+    checked.issues.push_back(IssueOfLine(line));
+  }
+  return checked;
+}
 
 absl::StatusOr<std::shared_ptr<const policy::Policy>> LoadAccepted(const std::string& directory) {
   ASSIGN_OR_RETURN(const CheckedPolicy checked, CheckDirectory(directory));

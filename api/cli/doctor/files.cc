@@ -1,5 +1,7 @@
 // Checks the files that a server would be given: certificates, policy, portal file and sinks.
 
+#include <algorithm>
+
 #include <absl/strings/str_format.h>
 
 #include "api/cli/control/local_policy.h"
@@ -7,7 +9,6 @@
 #include "api/cli/doctor/checks.h"
 #include "api/common/text_file.h"
 #include "api/control/audit/export/config.h"
-#include "api/policy/unenforced.h"
 #include "engine/base/status_message.h"
 
 namespace api::cli::doctor {
@@ -35,28 +36,28 @@ std::optional<Portal> CheckPortalFile(const std::string& path, Findings& finding
 
 void CheckPolicyDirectory(const DoctorFlags& flags, const std::optional<Portal>& portal,
                           Findings& findings) {
-  constexpr char kAdvice[] = "Run `halo policy check` on it, and correct what that names.";
   const std::string& directory = flags.policy_dir;
-  const auto loaded = LoadAccepted(directory);
-  if (!loaded.ok()) {
-    findings.Fail("policy", "a server would refuse the policy in " + directory, kAdvice);
+  const CheckedPolicy checked = CheckDirectory(directory).value_or(CheckedPolicy());
+  for (const policy::Issue& issue : checked.issues) {
+    findings.Warn("policy", issue.ToString(),
+                  issue.is_error
+                      ? "Correct it. After an import from Halos, no server starts with an error."
+                      : "Make sure that this is what you want, or change the policy.");
+  }
+  if (checked.accepted == nullptr) {
+    findings.Fail("policy", "a server would refuse the policy in " + directory,
+                  "Run `halo policy check` on it, and correct what that names.");
     return;
   }
-  findings.policy_digests[directory] = (*loaded)->digest;
-  if (const auto issues = (*loaded)->IssuesAt(engine::SystemClock().Now()); !issues.empty()) {
-    findings.Warn("policy",
-                  absl::StrFormat("the policy in %s has %d %s", directory, issues.size(),
-                                  issues.size() == 1 ? "issue" : "issues"),
-                  kAdvice);
+  const policy::Policy& accepted = *checked.accepted;
+  findings.policy_digests[directory] = accepted.digest;
+  if (std::ranges::none_of(checked.issues, &policy::Issue::is_error)) {
+    findings.Ok("policy", "the policy in " + directory + " is valid");
   }
-  for (const policy::Issue& section : policy::UnenforcedSections(**loaded)) {
-    JudgeUnenforced(section.path, findings);
-  }
-  findings.Ok("policy", "the policy in " + directory + " is valid");
-  CheckTeamsOfPolicy(**loaded, flags.config, findings);
-  CheckLogin(**loaded, portal ? &*portal : nullptr, findings);
-  CheckWorkloadIssuers(**loaded, portal.value_or(Portal()), findings);
-  CheckReleases(**loaded, portal.value_or(Portal()), findings);
+  CheckTeamsOfPolicy(accepted, flags.config, findings);
+  CheckLogin(accepted, portal ? &*portal : nullptr, findings);
+  CheckWorkloadIssuers(accepted, portal.value_or(Portal()), findings);
+  CheckReleases(accepted, portal.value_or(Portal()), findings);
 }
 
 void CheckAuditConfig(const std::string& path, Findings& findings) {

@@ -78,7 +78,7 @@ void JudgeProviderScopes(const policy::Policy& policy, const policy::Names& offe
   };
   const policy::Names& asked = policy.identity.scopes;
   const bool gives_roles = std::ranges::any_of(
-      policy.identity.roles, [](const auto& role) { return !role.second.empty(); });
+      policy.identity.roles, [](const auto& role) { return !role.second.groups.empty(); });
   if (gives_roles && policy.identity.groups_claim == "groups" && !asked.empty() &&
       std::ranges::count(asked, "groups") == 0 && std::ranges::count(offered, "groups") > 0) {
     findings.Warn("login", "the policy gives roles to groups, but does not ask for their scope",

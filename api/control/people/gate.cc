@@ -11,8 +11,10 @@ Response RefuseSession(const Request& request, std::string_view why = "login req
       .With("WWW-Authenticate", "Bearer");
 }
 
-std::vector<Grant> GrantsUnder(const policy::Current& policy, const policy::Names& groups) {
-  return policy.good == nullptr ? std::vector<Grant>() : policy::GrantsOf(*policy.good, groups);
+std::vector<Grant> GrantsUnder(const policy::Current& policy, std::string_view user,
+                               const policy::Names& groups) {
+  return policy.good == nullptr ? std::vector<Grant>()
+                                : policy::GrantsOf(*policy.good, user, groups);
 }
 
 }  // namespace
@@ -118,8 +120,9 @@ bool PeopleGate::StillAdmits(const Call& call, const ProvenView& view) const {
   if (now.good == call.policy.good && groups == call.caller.groups) {
     return true;
   }
-  return GUARD("people.same-grants",
-               GrantsUnder(now, groups) == GrantsUnder(call.policy, call.caller.groups));
+  const std::string& user = call.caller.actor;
+  return GUARD("people.same-grants", GrantsUnder(now, user, groups) ==
+                                         GrantsUnder(call.policy, user, call.caller.groups));
 }
 
 }  // namespace api

@@ -11,7 +11,7 @@ namespace api {
 void GrantToPerson(const std::vector<std::string>& roles, Access access, Call& call) {
   std::vector<Grant> grants;
   if (call.policy.good != nullptr) {
-    grants = policy::GrantsOf(*call.policy.good, call.caller.groups);
+    grants = policy::GrantsOf(*call.policy.good, call.caller.actor, call.caller.groups);
   }
   for (const std::string& role : roles) {
     if (std::ranges::count(grants, Grant{role}) == 0) {

@@ -540,6 +540,7 @@ components:
       properties:
         guardrails: {type: array, items: {$ref: '#/components/schemas/MetricGoal'}}
         scorecard: {$ref: '#/components/schemas/Scorecard'}
+        minCacheReadRatio: {type: number}
         approval: {type: boolean}
     Scorecard:
       type: object
@@ -550,6 +551,9 @@ components:
         variant: {type: string}
         minPass1: {type: number}
         maxRegression: {type: number}
+        nonInferiorityMargin: {type: number}
+        nonInferiorityAlpha: {type: number}
+        maxCostOfPassRatio: {type: number}
     Timeline:
       type: object
       additionalProperties: false

@@ -7,6 +7,7 @@
 
 #include "api/common/text_file.h"
 #include "api/policy/bounds.h"
+#include "api/policy/unenforced.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -37,6 +38,15 @@ absl::StatusOr<JsonValue> ReadScorecard(const std::string& directory, const std:
   return *std::move(parsed.value);
 }
 
+// Halos' evaluations write a decision of their own into a comparison. A step with a margin judges
+// the pass rate itself, so the decision that leaves the pass rate out counts for it.
+std::string DecisionOfEvaluation(const JsonValue& comparison, const JsonValue& rule) {
+  const std::string whole = TextAt(comparison, "gate.verdict");
+  return ValueAt(rule, "nonInferiorityMargin").is_null()
+             ? whole
+             : TextOr(comparison, "gate.verdictExPassRate", whole);
+}
+
 StepGate ScorecardGate(const JsonValue& rule, const std::string& directory) {
   const absl::StatusOr<JsonValue> card = ReadScorecard(directory, TextAt(rule, "file"));
   if (!card.ok()) {
@@ -61,6 +71,13 @@ StepGate ScorecardGate(const JsonValue& rule, const std::string& directory) {
       continue;
     }
     const double delta = NumberAt(comparison, "delta");
+    const std::string decision = DecisionOfEvaluation(comparison, rule);
+    if (decision == "block") {
+      return {"scorecard", GateStatus::kFail, "the evaluation's own gate blocks " + name};
+    }
+    if (decision == "hold" && gate.status == GateStatus::kPass) {
+      gate = {"scorecard", GateStatus::kPending, "the evaluation's own gate holds " + name};
+    }
     if (TextAt(comparison, "verdict") == "worse" || (has_limit && delta < -limit)) {
       return {"scorecard", GateStatus::kFail,
               absl::StrFormat("%s is worse than %s (delta %g)", name, TextAt(comparison, "control"),
@@ -188,6 +205,9 @@ std::vector<StepGate> GatesOf(const Rollout& rollout, const std::string& directo
   AddMetricGates(rollout, known.report, gates);
   if (const JsonValue& rule = ValueAt(step, "gates.scorecard"); rule.is_object()) {
     gates.push_back(ScorecardGate(rule, directory));
+  }
+  for (const std::string& name : policy::UnjudgedGates(step)) {
+    gates.push_back({name, GateStatus::kUnknown, "Halo cannot judge it, so a person must"});
   }
   if (FlagAt(step, "gates.approval")) {
     gates.push_back({"approval", GateStatus::kPending, "a person approves by merging the advance"});

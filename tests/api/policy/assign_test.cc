@@ -111,8 +111,8 @@ TEST_F(PolicyAssignTest, TheDeepestUnitWinsAndThenTheSmallestName) {
 TEST_F(PolicyAssignTest, IdentityHasDefaultsAndGroupsHoldRoles) {
   WriteRoot("identity: {clientID: app, adminGroups: [a], roles: {viewer: [a], admin: [b]}}");
   const Policy& policy = Loaded();
-  EXPECT_EQ(RolesOf(policy, Names{"a"}), (Names{"viewer", "admin"}));
-  EXPECT_EQ(RolesOf(policy, Names{"b", "c"}), Names{"admin"});
+  EXPECT_EQ(RolesOf(policy, "u", Names{"a"}), (Names{"viewer", "admin"}));
+  EXPECT_EQ(RolesOf(policy, "u", Names{"b", "c"}), Names{"admin"});
   EXPECT_EQ(
       (Names{policy.identity.audience, policy.identity.user_claim, policy.identity.groups_claim}),
       (Names{"app", "email", "groups"}));

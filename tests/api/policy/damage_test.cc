@@ -175,7 +175,7 @@ void AddStanding(const Policy& policy, const Person& person, Standing& standing)
   const Ring* found = RingOf(policy, person.id, person.groups);
   const std::string ring = found == nullptr ? "" : found->name;
   standing.grants.insert(who + "ring " + ring);
-  for (const std::string& role : RolesOf(policy, person.groups)) {
+  for (const std::string& role : RolesOf(policy, person.id, person.groups)) {
     standing.grants.insert(who + role);
   }
   for (const Toggle& toggle : policy.toggles) {

@@ -91,7 +91,7 @@ cloudAgents: {a: b}
 governance: {freezes: []}
 mcp: {a: b}
 supplyChain: {artifacts: [{name: a, path: ./skill/}, {name: b, path: agent.yaml}]}
-identity: {groupsOverage: deny, requireAcr: [a], requireAmr: [b], roleBindings: [{a: b}]})");
+identity: {groupsOverage: deny, requireAcr: [a], requireAmr: [b]})");
   for (const char* file :
        {"tests/a.yaml", ".git/a.yaml", "a/.b/c.yaml", "a.json", "skill/a.yaml", "agent.yaml"}) {
     Write(file, "{{{");

@@ -22,7 +22,7 @@ TEST_F(PolicyTeamsTest, AFaultyEntryGrantsNothingAndTheOthersHold) {
     EXPECT_THAT(IssuePaths(), testing::HasSubstr("identity.teams[0]")) << entry;
     const Policy& policy = Loaded();
     EXPECT_EQ(policy.Refusal(), nullptr) << entry;
-    EXPECT_THAT(GrantsOf(policy, Names{"g"}),
+    EXPECT_THAT(GrantsOf(policy, "u", Names{"g"}),
                 testing::ElementsAre(Grant{"viewer", {{"team", "007"}}, {"A"}}))
         << entry;
     EXPECT_TRUE(policy.groups.contains("12"));

@@ -1,3 +1,4 @@
+#include "api/policy/merge.h"
 #include "tests/api/policy/fixture.h"
 
 namespace api::policy {
@@ -36,6 +37,33 @@ TEST_F(PolicyUnitsTest, AUnitHasItsDirectoryToItself) {
   EXPECT_EQ(IssuePaths(), "");
   Write("a/x/p.yaml", Doc("Profile", "p"));
   EXPECT_EQ(IssuePaths(), "!units[a]");
+}
+
+TEST_F(PolicyUnitsTest, AnOverlayMayOnlyTightenTheSandboxInEitherPlace) {
+  for (const std::string mode :
+       {"mode: workspace-write}", "}, permissions: {sandbox: workspace-write}"}) {
+    Write("base.yaml",
+          Doc("Profile", "base", "sandbox: {writableRoots: [a, b], protectedPaths: [p], " + mode));
+    for (const Row& row :
+         {Row{"sandbox: {mode: off}", "sandbox.mode"},
+          {"sandbox: {mode: readonly}", "sandbox.mode"},
+          {"permissions: {sandbox: off}", "permissions.sandbox"},
+          {"permissions: {sandbox: read-only}, sandbox: {mode: off}", "sandbox.mode"},
+          {"sandbox: {writableRoots: [a, c]}", "sandbox.writableRoots"}}) {
+      Write("a/a.yaml", UnitDoc("a", std::string("overlay: {") + row.given + "}"));
+      EXPECT_EQ(IssuePaths(), std::string("!units[a].overlay.") + row.expected) << mode;
+    }
+    Write(
+        "a/a.yaml",
+        UnitDoc("a",
+                "overlay: {sandbox: {mode: read-only, writableRoots: [a], protectedPaths: [q]}}"));
+    EXPECT_EQ(IssuePaths(), "");
+    const Policy& policy = Loaded();
+    const JsonValue merged = ResolveProfile(policy, "base", policy.FindUnit("a")).value();
+    ExpectJson(merged, "sandbox",
+               "{'mode':'read-only','writableRoots':['a'],'protectedPaths':['p','q']}");
+    EXPECT_EQ(SandboxModeOf(merged), "read-only");
+  }
 }
 
 TEST_F(PolicyUnitsTest, AnOverlayMayOnlyTighten) {

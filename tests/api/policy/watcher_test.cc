@@ -183,14 +183,19 @@ TEST_F(PolicyWatcherTest, ARefusedPolicyStopsTheWorkloadRulesThatItChanges) {
 
 TEST_F(PolicyWatcherTest, ARefusedPolicyEndsTheGrantsThatItRemovesAndGivesNone) {
   const auto write = [this](const char* admins, const char* editors) {
-    WriteRoot(absl::StrFormat(
-        "identity: {adminGroups: [%s], teams: [{groups: [%s], role: editor}]}", admins, editors));
+    WriteRoot(
+        absl::StrFormat("identity: {adminGroups: [%1$s], teams: [{groups: [%2$s], role: editor}], "
+                        "roleBindings: [{role: viewer, users: [%1$s]}]}",
+                        admins, editors));
   };
   const auto holders = [this] {
     std::string text = Ask();
     const Current current = watcher->Get();
     for (const std::string group : {"a", "b", "c", "x", "y", "z"}) {
-      text += GrantsOf(*current.good, Names{group}).empty() ? "" : " " + group;
+      text += GrantsOf(*current.good, "", Names{group}).empty() ? "" : " " + group;
+      // Each group of admins has a user of its name.
+      EXPECT_EQ(RolesOf(*current.good, group, {}).size(),
+                RolesOf(*current.good, "", Names{group}).size());
     }
     return text;
   };

@@ -23,6 +23,30 @@ TEST_P(RolloutCommandTest, AGateWithoutEvidenceNeverPasses) {
   }
 }
 
+TEST_P(RolloutCommandTest, AGateThatHaloCannotJudgeHoldsTheStep) {
+  const auto decide = [this](const std::string& gates) {
+    const std::string steps =
+        "steps: [{name: a, strategy: progressive, ring: ga, gates: {" + gates + "}}]";
+    WriteRollout(steps.c_str(), "a");
+    return Json("rollout status r");
+  };
+  const std::string card = "scorecard: {file: card.json, variant: new";
+  Write("policy/card.json", R"({"variants":[{"name":"new","pass1":1}]})");
+  EXPECT_EQ(decide(card + "}").At("/decision/action"), "complete");
+  for (const char* more :
+       {", nonInferiorityMargin: 0.02, nonInferiorityAlpha: 0.025}", ", nonInferiorityMargin: 0}",
+        ", maxCostOfPassRatio: 1.2}", "}, minCacheReadRatio: 0.5"}) {
+    const Answer status = decide(card + more);
+    EXPECT_EQ(status.At("/decision/action"), "hold") << more;
+    EXPECT_EQ(status.At("/decision/gates/1/status"), "unknown") << more;
+  }
+  // With a margin, the evaluation's decision on the pass rate does not count.
+  Write("policy/card.json", R"({"variants":[{"name":"new","pass1":1}],"comparisons":[
+      {"variant":"new","gate":{"verdict":"block","verdictExPassRate":"ship"}}]})");
+  EXPECT_EQ(decide(card + "}").At("/decision/action"), "rollback");
+  EXPECT_EQ(decide(card + ", nonInferiorityMargin: 0.02}").At("/decision/action"), "hold");
+}
+
 TEST_P(RolloutCommandTest, TheScorecardComesFromThePolicyDirectory) {
   WriteRollout(kTrafficRollout, "some");
   const std::string good = R"({"variants":[{"name":"new","pass1":0.7}],"comparisons":[)";
@@ -34,6 +58,9 @@ TEST_P(RolloutCommandTest, TheScorecardComesFromThePolicyDirectory) {
       {good + R"({"variant":"new","delta":0,"verdict":"worse"}]})", "fail"},
       {good + R"({"variant":"new","delta":-0.01}]})", "fail"},
       {good + R"({"variant":"new","delta":"-1"}]})", "pending"},
+      {good + R"({"variant":"new","delta":0,"gate":{"verdict":"ship"}}]})", "pass"},
+      {good + R"({"variant":"new","delta":0,"gate":{"verdict":"hold"}}]})", "pending"},
+      {good + R"({"variant":"new","delta":0,"gate":{"verdict":"block"}}]})", "fail"},
       {"\xEF\xBB\xBF" + good + R"({"variant":"old","delta":-1},{"variant":"new","delta":0}]})",
        "pass"}};
   for (const auto& [card, status] : cards) {

@@ -74,6 +74,21 @@ TEST_P(SelfServiceCasesTest, P20AnOperatorSeesOwnRolesAndNoLauncherSetup) {
   EXPECT_EQ(admin.At("/launcherSetup"), R"([{"launcher":"coder","missing":"coderURL"}])");
 }
 
+TEST_P(SelfServiceTest, AHarnessIsOfferedOnlyWhatAnOrchestratorServesToIt) {
+  Replace("policy/policy.yaml", "{version: 2.1.0}",
+          "{version: 2.1.0}, codex: {version: 1.0.0}, grok-build: {version: 1.0.0}");
+  Replace("policy/policy.yaml", "kind: anthropic}}",
+          "kind: orchestrator, serves: [anthropic-messages]}}\n"
+          "protocols: {grok-build: anthropic-messages}");
+  Start();
+  EXPECT_EQ(a().Get("/api/v1/policy").At("/issues"), "[]");
+  EXPECT_EQ(a().Get("/api/v1/me", Session(kAlice)).At("/profile/harnessModels"),
+            R"({"claude-code":["default"],"codex":[],"grok-build":["default"]})");
+  Replace("policy/policy.yaml", ", serves: [anthropic-messages]", "");
+  EXPECT_EQ(a().Get("/api/v1/me", Session(kAlice)).At("/profile/harnessModels/codex"),
+            R"(["default"])");
+}
+
 TEST_P(SelfServiceTest, TheCatalogHasWhatTheProfileAndTheUnitLack) {
   Replace("policy/policy.yaml", "percent: 5}", "percent: 5, optIn: true}");
   Replace("policy/policy.yaml", "{version: 2.1.0}", "{version: 2.1.0}, codex: {version: 1.0.0}");

@@ -94,6 +94,10 @@ TEST_P(HalosDatabaseTest, TheRowsGiveTheSameStateAsTheFiles) {
   EXPECT_THAT(of_rows, AllOf(HasSubstr("docs/rollout-approvals"), HasSubstr("rows of halo_kv"),
                              HasSubstr("rows of halo_docs/verdict")));
   EXPECT_THAT(ImportTables(), AllOf(StartsWith("1 "), HasSubstr("not empty")));
+  Write("policy/faulty.yaml", "{apiVersion: halos.dev/v1, kind: Ring, name: faulty}");
+  EXPECT_THAT([this] { Start(); },
+              testing::ThrowsMessage<std::runtime_error>(HasSubstr("comes from Halos")));
+  Write("policy/faulty.yaml", "");
   Start();
   EXPECT_THAT(a().Get("/api/v1/killswitch").body,
               AllOf(HasSubstr("exp-a"), Not(HasSubstr("exp-b"))));

@@ -1,4 +1,4 @@
 cases += files('export_test.cc', 'fixture.cc', 'halos_test.cc', 'hyperfleet_test.cc',
-               'halos_database_test.cc', 'owner_test.cc',
+               'first_policy_test.cc', 'halos_database_test.cc', 'owner_test.cc',
                'parts_test.cc', 'rollout_state_test.cc', 'target_test.cc')
 needs += [import_dep, engine_sqlite_dep, engine_postgres_dep]

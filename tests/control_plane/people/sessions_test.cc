@@ -45,6 +45,22 @@ TEST_P(SessionTest, C13C14ASealedCookieHasTheRolesOfTheCurrentPolicy) {
   EXPECT_EQ(said(good), "403 read permission required");
 }
 
+TEST_P(SessionTest, ABindingGivesItsRoleOnlyWithoutAScope) {
+  Replace("policy/halos.yaml", "identity:",
+          "identity:\n  roleBindings: [{role: viewer, users: [Alice@example.com], groups: [g]}]");
+  Start();
+  const auto statuses = [this] {
+    std::vector<int> all;
+    for (const HttpHeaders& person : {Session(kAlice), Session(kCarol, {"g"}), Session(kCarol)}) {
+      all.push_back(a().Get("/api/v1/fleet", person).status);
+    }
+    return all;
+  };
+  EXPECT_THAT(statuses(), testing::ElementsAre(200, 200, 403));
+  Replace("policy/halos.yaml", "[g]", "[g], scope: {rings: [ga]}");
+  EXPECT_THAT(statuses(), testing::ElementsAre(403, 403, 403));
+}
+
 TEST_P(SessionTest, C17AnotherOriginChangesNothing) {
   Start();
   const HttpHeaders admin = Session(kAlice, {"admins"});

@@ -46,7 +46,7 @@ TEST_P(HaloCommandTest, EverySectionThatIsNotEnforcedIsNamed) {
   Replace("policy/halos.yaml", "identity:",
           "vendorAdmin: {a: b}\ncloudAgents: {a: b}\nmcp: {a: b}\n"
           "supplyChain: {scan: enforce}\nagents: {deniedTools: [Bash]}\nidentity:\n"
-          "  roleBindings: [{a: b}]\n  groupsOverage: graph\n  requireAmr: [mfa]");
+          "  groupsOverage: deny\n  requireAmr: [mfa]");
   Replace("policy/policy.yaml", "upstreams:", "dlp: {mode: block}\nupstreams:");
   const std::string local = Halo({"doctor", "--policy-dir=."});
   Start();
@@ -54,10 +54,9 @@ TEST_P(HaloCommandTest, EverySectionThatIsNotEnforcedIsNamed) {
   EXPECT_THAT(check, StartsWith("0 halos.yaml:3: warning: vendorAdmin: "));
   const std::string reports[] = {check, local, Halo({"doctor"})};
   const Answer policy = a().Get("/api/v1/policy");
-  EXPECT_EQ(policy.Count("/unenforced"), 8);
+  EXPECT_EQ(policy.Count("/unenforced"), 6);
   for (const std::string section :
-       {"vendorAdmin", "cloudAgents", "supplyChain", "mcp", "agents.deniedTools",
-        "identity.roleBindings", "identity.groupsOverage", "gateway.dlp"}) {
+       {"vendorAdmin", "cloudAgents", "supplyChain", "mcp", "agents.deniedTools", "gateway.dlp"}) {
     for (const std::string& report : reports) {
       EXPECT_THAT(report, HasSubstr("Halo carries " + section + " "));
     }
@@ -65,8 +64,30 @@ TEST_P(HaloCommandTest, EverySectionThatIsNotEnforcedIsNamed) {
   }
   EXPECT_THAT(a().server->process().Stderr(),
               testing::ContainsRegex("is not enforced.*vendorAdmin"));
-  Replace("policy/halos.yaml", "graph", "deny");
-  EXPECT_EQ(a().Get("/api/v1/policy").Count("/unenforced"), 7);
+}
+
+TEST_P(HaloCommandTest, OneRunListsAllThatOnlyHalosEnforces) {
+  Replace("policy/halos.yaml", "identity:", R"(cloudAgents: {a: b}
+mcp: {a: b}
+identity:
+  groupsOverage: graph
+  roleBindings: [{role: admin, groups: [a], scope: {rings: [ga]}}])");
+  Replace("policy/policy.yaml",
+          "upstreams:", "budgets: [{name: b, scope: org, window: day, limitUSD: 1}]\nupstreams:");
+  Write("policy/r.yaml", Document("Rollout", "r", R"(steps:
+  - {name: a, strategy: progressive, ring: ga, gates: {minCacheReadRatio: 0.5}})"));
+  const auto lists_all = testing::AllOf(
+      HasSubstr("error: identity.groupsOverage: Halo does not ask Microsoft Graph"),
+      HasSubstr("error: identity.roleBindings[0]: Halo cannot limit a role to a scope"),
+      HasSubstr("error: gateway.budgets[0].action: write `action: warn`"),
+      HasSubstr("warning: rollouts[r].steps[0].gates.minCacheReadRatio: Halo cannot judge"),
+      HasSubstr("does not list, limit or cancel their tasks"), HasSubstr("issues no tokens"));
+  EXPECT_THAT(Halo({"policy", "check"}),
+              testing::AllOf(StartsWith("1 "), lists_all, HasSubstr("would still serve")));
+  EXPECT_THAT(Halo({"doctor", "--policy-dir=."}), lists_all);
+  Write("policy/units/pay/unit.yaml", Document("Unit", "pay"));
+  EXPECT_THAT(Halo({"doctor", "--policy-dir=."}),
+              testing::AllOf(StartsWith("1 "), lists_all, HasSubstr("units[pay].owners")));
 }
 
 TEST_P(HaloCommandTest, CheckNamesFileAndLineAndFailsOnlyForErrors) {
