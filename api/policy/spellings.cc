@@ -22,6 +22,12 @@ struct PeopleList {
   std::string path;
   bool has_users;
   const JsonArray* names;
+
+  // A faulty grant may list something that is no text.
+  std::string_view NameAt(std::size_t index) const {
+    const JsonValue& name = (*names)[index];
+    return name.is_string() ? ViewOf(name) : "";
+  }
 };
 
 std::vector<PeopleList> PeopleListsOf(const Policy& policy) {
@@ -107,7 +113,7 @@ void CheckSpellings(const Policy& policy, Findings& findings) {
     // One warning for each list is enough to make the point.
     bool has_warned = false;
     for (std::size_t i = 0; i < list.names->size(); ++i) {
-      const std::string_view name = ViewOf((*list.names)[i]);
+      const std::string_view name = list.NameAt(i);
       const std::string folded = engine::LowerCase(name);
       const auto& [other, document] =
           first.try_emplace({list.has_users, folded}, name, list.document).first->second;
@@ -141,7 +147,7 @@ std::vector<Issue> NearMisses(const Policy& policy, std::string_view user, Group
     std::optional<Issue> miss;
     bool matches = false;
     for (std::size_t i = 0; i < list.names->size() && !matches; ++i) {
-      const std::string_view name = ViewOf((*list.names)[i]);
+      const std::string_view name = list.NameAt(i);
       if (const auto similar = given.find(engine::LowerCase(name)); similar != given.end()) {
         matches = similar->second.contains(name);
         miss = IssueIn(*list.document, /*is_error=*/false, ElementPath(list.path, i),

@@ -16,7 +16,7 @@ TEST_F(PolicyTeamsTest, AFaultyEntryGrantsNothingAndTheOthersHold) {
         "{groups: [g], role: editor, tennant: {team: pay}}", "{groups: [g], role: editor, kinds: }",
         "{groups: [g], role: editor, kinds: []}", "{groups: [g], role: editor, kinds: [~]}",
         "{groups: [g], role: admin}", "{groups: [g], role: viewer}", "{groups: [g]}",
-        "{groups: g, role: editor}", "g"}) {
+        "{groups: g, role: editor}", "{groups: [g, ~], role: editor}", "g"}) {
     WriteRoot("identity: {teams: [" + entry +
               ", {groups: [g, 12], role: viewer, tenant: {team: 007}, kinds: [A]}]}");
     EXPECT_THAT(IssuePaths(), testing::HasSubstr("identity.teams[0]")) << entry;
