@@ -109,7 +109,7 @@ function notice(view, kills, review) {
 }
 
 /** @param {Api['RolloutStep']} step */
-function gates({ bake, minSamples, gates: { guardrails = [], scorecard, approval } }) {
+function gates({ bake, minSamples, gates: { guardrails = [], scorecard, approval, ...rest } }) {
   const all = [
     bake && `It has run for ${bake}.`,
     minSamples && `Each variant has ${count(minSamples, 'sample')}.`,
@@ -118,6 +118,8 @@ function gates({ bake, minSamples, gates: { guardrails = [], scorecard, approval
     ),
     scorecard && `${scorecard.variant} passes the scorecard ${scorecard.file}.`,
     scorecard?.minPass1 && `Its pass rate there is at least ${percent(scorecard.minPass1)}.`,
+    (rest.minCacheReadRatio || scorecard?.nonInferiorityMargin || scorecard?.maxCostOfPassRatio) &&
+      'It has a gate that Halo cannot judge, so a person must advance it.',
     approval && 'A person approves.',
   ].filter(Boolean);
   return all.length
