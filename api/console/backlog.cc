@@ -37,18 +37,15 @@ LeaseNamespaces NamespacesOfAdapter(const std::string& adapter,
   return namespaces;
 }
 
-// Returns the tenants for which a runner holds the lease. No term has the token 0, so this renewal
-// changes nothing, and its answer tells when the present term ends.
+// Returns the tenants for which a runner holds the lease.
 absl::StatusOr<std::vector<Tenancy>> TenantsWithRunner(const ConsoleCall& call,
                                                        const LeaseNamespaces& namespaces,
                                                        const std::string& lease) {
-  const ClientTerm none{.ttl = std::chrono::seconds(15)};
   std::vector<Tenancy> tenants;
   for (const auto& [prefix, tenant] : namespaces) {
-    ASSIGN_OR_RETURN(const engine::LeaseAnswer answer,
-                     call.host.store.engine().leases().Renew(none.FenceOn(prefix + lease), none.ttl,
-                                                             call.request.deadline()));
-    if (answer.now < answer.expires_at) {
+    ASSIGN_OR_RETURN(const bool is_held, IsLeaseHeld(call.host.store.engine().leases(),
+                                                     prefix + lease, call.request.deadline()));
+    if (is_held) {
       tenants.push_back(tenant);
     }
   }

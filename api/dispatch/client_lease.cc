@@ -96,6 +96,16 @@ engine::Fence ClientTerm::FenceOn(std::string lease) const {
   return {std::move(lease), engine::TimedHolder(ttl, engine::ToHex(holder_hash)), number};
 }
 
+// No term has the token 0, so this renewal changes nothing, and its answer tells when the present
+// term ends.
+absl::StatusOr<bool> IsLeaseHeld(engine::Leases& leases, std::string lease,
+                                 engine::Deadline deadline) {
+  const ClientTerm none{.ttl = std::chrono::seconds(15)};
+  ASSIGN_OR_RETURN(const engine::LeaseAnswer answer,
+                   leases.Renew(none.FenceOn(std::move(lease)), none.ttl, deadline));
+  return answer.now < answer.expires_at;
+}
+
 absl::StatusOr<std::optional<engine::Fence>> FenceOf(const Call& call) {
   if (!call.request->Header(kFenceHeader)) {
     return std::nullopt;

@@ -5,7 +5,7 @@
 // holder. Any replica can thus make the fence without asking the store, and the time of an
 // acquisition does not give its token away.
 //
-// Thread-safe; never blocks.
+// Thread-safe; only IsLeaseHeld blocks.
 
 #pragma once
 
@@ -13,6 +13,7 @@
 
 #include "api/dispatch/route.h"
 #include "engine/backend/fence.h"
+#include "engine/backend/lease.h"
 
 namespace api {
 
@@ -40,6 +41,10 @@ struct ClientTerm {
   std::chrono::milliseconds ttl{0};
   std::uint64_t holder_hash = 0;
 };
+
+// Asks the store whether a client holds the lease, which has the engine's name.
+absl::StatusOr<bool> IsLeaseHeld(engine::Leases& leases, std::string lease,
+                                 engine::Deadline deadline);
 
 // Reads X-Halo-Fence. Fails with kInvalidArgument.
 absl::StatusOr<std::optional<engine::Fence>> FenceOf(const Call& call);

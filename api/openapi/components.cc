@@ -117,6 +117,10 @@ JsonObject WithRecoveryParameters(JsonObject parameters) {
       Parameter("name", "query", "Only resources with this name or id.", TextSchema());
   parameters["RemovedOwner"] =
       Parameter("owner_id", "query", "Only children of this resource.", TextSchema());
+  JsonObject paused = Parameter("generation", "query", "The generation that the runner saw paused.",
+                                {{"type", "integer"}, {"minimum", 1}});
+  paused["required"] = true;
+  parameters["PausedGeneration"] = std::move(paused);
   return parameters;
 }
 

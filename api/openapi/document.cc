@@ -162,6 +162,33 @@ Described DescribeStatuses(const ResourceOperation& operation) {
           .refused = {400, 403, 404, 412, 413, 422, 503}};
 }
 
+Described DescribePauseRoute(const ResourceOperation& operation, const KindSchemas& schemas) {
+  if (operation.action == ResourceAction::kShowPause) {
+    return {.verb = "getPauseOf",
+            .summary = "Show whether a Resource is paused, and whose scripts may still run",
+            .parameters = {},
+            .body = {},
+            .responses = {{"200", Success("The state of its pause.", "ResourcePause", false)}},
+            .refused = {400, 404, 503}};
+  }
+  if (operation.action == ResourceAction::kConfirmPause) {
+    return {.verb = "confirmPauseOf",
+            .summary = "Say, as a runner, that no script runs for a paused Resource",
+            .parameters = {"PausedGeneration"},
+            .body = {},
+            .responses = {{"204", Success("The confirmation counts for an hour.", "", false)}},
+            .refused = {400, 404, 409, 503}};
+  }
+  const bool pauses = operation.action == ResourceAction::kPause;
+  return {.verb = pauses ? "pause" : "resume",
+          .summary = pauses ? "Pause a Resource, which keeps its generation"
+                            : "End the pause of a Resource, which raises its generation",
+          .parameters = {"IfMatch", "IdempotencyKey"},
+          .body = {},
+          .responses = {{"200", Success("The updated resource.", schemas.resource, true)}},
+          .refused = {400, 404, 409, 412, 413, 422, 503}};
+}
+
 Described Describe(const ResourceOperation& operation, const KindSchemas& schemas) {
   switch (operation.action) {
     case ResourceAction::kList:
@@ -171,6 +198,11 @@ Described Describe(const ResourceOperation& operation, const KindSchemas& schema
     case ResourceAction::kStatuses:
     case ResourceAction::kReport:
       return DescribeStatuses(operation);
+    case ResourceAction::kPause:
+    case ResourceAction::kResume:
+    case ResourceAction::kShowPause:
+    case ResourceAction::kConfirmPause:
+      return DescribePauseRoute(operation, schemas);
     default:
       return DescribeOne(operation, schemas);
   }
@@ -233,7 +265,7 @@ JsonObject OperationObject(const projections::Registry& registry,
                            const ResourceOperation& operation, const SchemaNames& names,
                            UniqueNames& ids) {
   Described described = Describe(operation, names.Of(operation.scope.kind));
-  if (operation.method != Method::kGet) {
+  if (operation.method != Method::kGet && operation.action != ResourceAction::kConfirmPause) {
     described.parameters.insert(described.parameters.end(), {"Reason", "DryRun", "Fence"});
     if (std::ranges::count(described.refused, 409) == 0) {
       described.refused.push_back(409);

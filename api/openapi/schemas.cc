@@ -21,13 +21,14 @@ using schema_builders::AnyObject, schema_builders::Choice, schema_builders::Inte
     schema_builders::TextMap, schema_builders::Time;
 
 // What every document has, whatever the registry.
-constexpr std::array<std::string_view, 24> kShared = {
+constexpr std::array<std::string_view, 25> kShared = {
     "AdapterCondition",    "AdapterMetadata",   "AdapterStatus",         "AdapterStatusList",
     "AdapterStatusReport", "ApiMetadata",       "ForceDeleteRequest",    "ObjectReference",
     "OpenApiDocument",     "ProblemDetails",    "ReferenceTarget",       "ReportedCondition",
     "ResourceChange",      "ResourceCondition", "ResourceConditionPart", "ResourceHistory",
     "ResourcePart",        "ResourceSnapshot",  "ResourceStatus",        "ResourceStatusPart",
-    "ValidationError",     "RemovedResources",  "RestoredResource",      "RevertRequest"};
+    "ValidationError",     "RemovedResources",  "RestoredResource",      "RevertRequest",
+    "ResourcePause"};
 
 // `halo` downloads the document for each command.
 constexpr std::size_t kMaxSpecTypeBytes = std::size_t{1} << 20;
@@ -204,6 +205,14 @@ JsonObject RestoredSchema(const KindSchemas& names) {
                {"items", "total"});
   schema["required"].as_array().emplace_back("restored_with");
   return schema;
+}
+
+JsonObject PauseSchema() {
+  return ObjectOf(
+      "No script runs for a paused resource once `awaited_adapters` is empty.",
+      {{"paused", JsonObject{{"type", "boolean"}}},
+       {"awaited_adapters", ListOf(Text("An adapter whose runner has yet to confirm the pause."))}},
+      {"paused", "awaited_adapters"});
 }
 
 JsonObject RevertSchema() {
@@ -536,6 +545,7 @@ JsonObject ComponentSchemas(const projections::Registry& registry, const SchemaN
       {"ResourceChange", ChangeSchema()},
       {"ResourceCondition", ConditionSchema()},
       {"ResourceHistory", HistorySchema()},
+      {"ResourcePause", PauseSchema()},
       {"ResourceSnapshot", SnapshotSchema(names.Of(nullptr))},
       {"ResourceStatus",
        ObjectOf("The observed status of a resource.",

@@ -69,6 +69,7 @@ Prepared ValidatePatch(const ResourceApi& api, RouteScope scope, const Call& cal
   patch.references = std::move(body.references);
   patch.actor = call.caller.actor;
   patch.invalid_spec = std::move(body.invalid_spec);
+  patch.is_merged = merges;
   if (!merges && !DependsOnStoredSpec(patch, body.rests_on_stored, target, call.kinds->schemas)) {
     return ResourceMutation{api, std::move(patch)};
   }

@@ -30,6 +30,14 @@ constexpr std::array<Row, 12> kRows = {{
     {ResourceAction::kRevert, Method::kPost, "/{id}/revert"},
     {ResourceAction::kRestore, Method::kPost, "/{id}/restore"},
 }};
+// Only the collection of all kinds has these, so they take no plural away from a child.
+constexpr std::array<Row, 5> kRowsWithoutKind = {{
+    {ResourceAction::kListRemoved, Method::kGet, "/removed"},
+    {ResourceAction::kPause, Method::kPost, "/{id}/pause"},
+    {ResourceAction::kResume, Method::kPost, "/{id}/resume"},
+    {ResourceAction::kShowPause, Method::kGet, "/{id}/pause"},
+    {ResourceAction::kConfirmPause, Method::kPut, "/{id}/pause/confirmation"},
+}};
 
 std::size_t OwnersOf(const projections::Registry& registry,
                      const projections::EntityDescriptor& kind) {
@@ -86,10 +94,10 @@ std::vector<ResourceOperation> ResourceOperations(const projections::Registry& r
   // The routes for all kinds would serve whatever the store has from an earlier configuration.
   if (GUARD("resources.no-kinds", !registry.entities().empty())) {
     add({});
-    operations.push_back({ResourceAction::kListRemoved,
-                          Method::kGet,
-                          CollectionPattern(registry, {}) + "/removed",
-                          {}});
+    for (const Row& row : kRowsWithoutKind) {
+      operations.push_back(
+          {row.action, row.method, CollectionPattern(registry, {}) + std::string(row.suffix), {}});
+    }
   }
   for (const projections::EntityDescriptor& kind : registry.entities()) {
     add({&kind, nullptr});

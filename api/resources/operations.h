@@ -44,6 +44,10 @@ enum class ResourceAction {
   kRevert,
   kRestore,
   kListRemoved,
+  kPause,
+  kResume,
+  kShowPause,
+  kConfirmPause,
 };
 
 struct ResourceOperation {

@@ -127,6 +127,16 @@ Route RouteOf(const ResourceApi& api, const ResourceOperation& operation) {
       return mutate(Access::kEdit, PrepareRestore, /*reads_history=*/true);
     case ResourceAction::kListRemoved:
       return read(ShowRemoved, {.single = {"kind", "name", "owner_id", "limit", "cursor"}});
+    case ResourceAction::kPause:
+      return mutate(Access::kEdit, PreparePause);
+    case ResourceAction::kResume:
+      return mutate(Access::kEdit, PrepareResume);
+    case ResourceAction::kShowPause:
+      return read(ShowPause, {});
+    case ResourceAction::kConfirmPause:
+      return {operation.method, operation.pattern, Access::kReport,
+              Blocking{&api.validators, std::bind_front(ConfirmPause, api)},
+              KnownParameters{.single = {"generation"}}};
   }
   std::abort();
 }

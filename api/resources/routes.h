@@ -22,7 +22,7 @@ struct ResourceApi {
   Store& store;
   KindCatalog& catalog;
   const TenantOptions& tenants;
-  Workers& validators;  // They run the rules of schemas.
+  Workers& validators;  // They run the rules of schemas, and store confirmations of pauses.
   const projections::TenantCap* cap = nullptr;
   bool renews_reports = true;
   // Shared, because a commit can end after the routes are gone.
@@ -70,5 +70,9 @@ using ResourceWrite = Prepared(const ResourceApi& api, RouteScope scope, const C
 ResourceWrite PrepareCreate, PreparePatch, PrepareDelete, PrepareForceDelete, PrepareReport;
 // revert.cc, restore.cc. They block on the store.
 ResourceWrite PrepareRevert, PrepareRestore;
+// pause.cc. ConfirmPause blocks on the store.
+ResourceWrite PreparePause, PrepareResume;
+ResourceRead ShowPause;
+Response ConfirmPause(const ResourceApi& api, const Call& call);
 
 }  // namespace api

@@ -22,7 +22,8 @@ for line in call(f"/api/v1/watch?kind=Database&{PENDING}"):
         cursor = page.get("next_cursor")
         for database in page["items"]:
             seen = {c["type"]: c["observed_generation"] for c in database["status"]["conditions"]}
-            if seen.get("ProvisionerSuccessful") == database["generation"]:
+            paused = database.get("labels", {}).get("halo/paused") == "true"
+            if paused or seen.get("ProvisionerSuccessful") == database["generation"]:
                 continue
             deleted = ["Finalized"] if "deleted_time" in database else []
             # Make or remove the real thing here. It must be safe to do that twice.

@@ -1,4 +1,5 @@
-// The rule of PATCH: spec, labels and references are replaced, each as a whole.
+// The rule of PATCH: spec, labels and references are replaced, each as a whole. A pause and a
+// resume are patches of one label.
 
 #include <utility>
 
@@ -8,21 +9,36 @@
 #include "projections/resources/conditions.h"
 #include "projections/resources/drafts.h"
 #include "projections/resources/facts.h"
+#include "projections/resources/run_labels.h"
 
 namespace projections {
 namespace {
 
-// Puts the wanted values into `state`; `references` are the resolved ones. Returns whether
-// anything is different now.
+// A client that replaces all labels may not know of the pause. One that does know of it must not
+// take a success for a resume.
+bool MeansToResume(const PatchRequest& request) {
+  return !request.pauses && request.labels && !HasPause(*request.labels) &&
+         (request.is_merged || !request.if_match.empty() || request.labels->contains(kPausedLabel));
+}
+
+// Puts the wanted values into `state`; `references` are the resolved ones. Returns whether the
+// adapters have something new to do, which the beginning of a pause is not.
 bool Change(const PatchRequest& request, std::vector<ReferenceState> references,
             ResourceState& state) {
+  Labels labels = request.labels.value_or(state.labels);
+  const bool was_paused = GUARD_AGAINST("pause.outlasts-patch", HasPause(state.labels));
+  if (request.pauses.value_or(was_paused || HasPause(labels))) {
+    labels[kPausedLabel] = state.labels[kPausedLabel] = "true";
+  } else if (HasPause(labels)) {
+    labels.erase(kPausedLabel);
+  }
   bool changed = false;
   if (request.spec.has_value() && *request.spec != state.spec) {
     state.spec = *request.spec;
     changed = true;
   }
-  if (request.labels.has_value() && *request.labels != state.labels) {
-    state.labels = *request.labels;
+  if (labels != state.labels) {
+    state.labels = std::move(labels);
     changed = true;
   }
   if (request.references.has_value() && references != state.references) {
@@ -71,15 +87,23 @@ Judgement JudgePatch(const PatchRequest& request, const RuleContext& context) {
     return RefuseReferences(std::move(resolved.errors));
   }
   ResourceState state = StateOf(entry.table());
+  const bool was_paused = HasPause(state.labels);
   const bool is_changed = Change(request, std::move(resolved.references), state);
+  const bool changes_pause = HasPause(state.labels) != was_paused;
   const bool cancels = request.cancels_deletion && entry.is_scheduled();
-  if (!is_changed && !cancels) {
+  if (!is_changed && !cancels && !changes_pause) {
+    if (was_paused && MeansToResume(request)) {
+      return Refuse(RefusalReason::kObstacle,
+                    absl::StrFormat("%s '%s' is paused, and a change of its labels does not end "
+                                    "that; run `halo resume` for it",
+                                    entry.kind(), entry.name()));
+    }
     return Unchanged(entry, context);
   }
   if (std::optional<Refusal> refusal = CheckSize(state)) {
     return Refuse(*std::move(refusal));
   }
-  if (is_changed) {
+  if (GUARD("pause.keeps-generation", is_changed)) {
     RaiseGeneration(state, context.recovery);
   }
   if (cancels) {
@@ -95,6 +119,9 @@ Judgement JudgePatch(const PatchRequest& request, const RuleContext& context) {
   Judgement judgement;
   judgement.proposal.records.push_back(DraftOf(state, entry.position()));
   const char* what = cancels ? "restore" : request.reverts_to ? "revert" : "patch";
+  if (changes_pause && !request.labels) {
+    what = was_paused ? "resume" : "pause";
+  }
   judgement.proposal.audit = AuditOf(what, state, context.registry, request.actor);
   const std::string shown = judgement.proposal.records.back().payload;
   return Conclude(std::move(judgement), shown, context);

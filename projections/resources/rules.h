@@ -113,6 +113,9 @@ struct PatchRequest {
   std::optional<Refusal> invalid_spec = {};
   bool cancels_deletion = false;                // A scheduled deletion is taken back.
   std::optional<std::int32_t> reverts_to = {};  // The generation that the values are taken from.
+  // Begins or ends a pause. Without it, `labels` can begin one but cannot end one.
+  std::optional<bool> pauses = {};
+  bool is_merged = false;  // `labels` lacks only what the caller has asked to remove.
 };
 
 // A deletion's delay can begin at a trusted time in a known period of the store
@@ -183,7 +186,8 @@ struct Judgement {
 
 Judgement JudgeCreate(const CreateRequest& request, const RuleContext& context);
 
-// Spec, labels and references as they already are: nothing changes.
+// Spec, labels and references as they already are: nothing changes. The beginning of a pause
+// leaves the generation alone, and its end raises it.
 Judgement JudgePatch(const PatchRequest& request, const RuleContext& context);
 
 // Marks as deleted, or removes at once what has nothing to wait for. Of a resource that is already

@@ -3,8 +3,10 @@
 import contextlib
 import json
 import unittest
+import urllib.error
+import urllib.request
 
-from adapter_site import OPERATOR, AdapterSite
+from adapter_site import API, OPERATOR, AdapterSite
 from machine import until
 
 SCRIPT = """jq -r '"\\(env.HALO_ACTION) \\(.resource.name) \\(.resource.spec.size)"' >>runs"""
@@ -19,11 +21,86 @@ class PauseTest(unittest.TestCase):
         self.assertEqual(process.wait(60), code, self.site.log(process))
         return self.site.log(process)
 
-    def apply(self, size):
+    def apply(self, size, labels=None):
         (self.site.root / "zone.json").write_text(json.dumps({
-            "kind": "Zone", "name": "shop", "tenancy": {"team": "pay"}, "labels": {"env": "prod"},
-            "spec": {"size": size}}))
+            "kind": "Zone", "name": "shop", "tenancy": {"team": "pay"},
+            "labels": labels or {"env": "prod"}, "spec": {"size": size}}))
         return self.halo("apply -f zone.json")
+
+    def assert_refused(self, status, path, method, body=None, token=OPERATOR, headers=()):
+        with self.assertRaises(urllib.error.HTTPError) as refusal:
+            urllib.request.urlopen(urllib.request.Request(
+                f"http://127.0.0.1:{self.site.ports[0]}{path}", body and json.dumps(body).encode(),
+                {"Authorization": f"Bearer {token}", "Content-Type": "application/json",
+                 **dict(headers)}, method=method), timeout=60).close()
+        with refusal.exception as answer:
+            self.assertEqual(answer.code, status, answer.read())
+
+    def test_a_pause_starts_no_run_and_only_a_resume_ends_it(self):
+        site = self.site
+        zone = site.create("shop", size=1)
+        site.runner(SCRIPT)
+        site.report(zone)
+        before = site.call(zone)
+        self.halo("pause zone shop")
+        paused = site.call(zone)
+        for member in ("generation", "status"):
+            self.assertEqual(paused[member], before[member])
+
+        for _ in range(2):
+            self.assertEqual(site.call(zone, "PATCH", {"labels": {"mine": "yes"}})["labels"],
+                             {"mine": "yes", "halo/paused": "true"})
+        etag = site.call(f"{zone}/history")["items"][0]["etag"]
+        for labels, headers in (
+                ({"mine": "yes"}, {"If-Match": etag}),
+                ({"mine": "yes", "halo/paused": "false"}, {}),
+                ({"halo/paused": None}, {"Content-Type": "application/merge-patch+json"})):
+            self.assert_refused(409, zone, "PATCH", {"labels": labels}, headers=headers)
+        self.assertEqual(self.apply(2, {"halo/paused": "false"}), "zone/shop configured\n")
+        self.assertEqual(self.apply(2, {"halo/paused": "false"}), "zone/shop unchanged\n")
+        self.assertEqual(self.halo("pause zone shop"), "zone/shop unchanged\n")
+        self.assertEqual(site.lines("runs"), ["apply shop 1"])
+
+        self.halo("resume zone shop")
+        self.assertEqual(self.halo("resume zone shop"), "zone/shop unchanged\n")
+        site.report(zone)
+        self.assertEqual(site.lines("runs"), ["apply shop 1", "apply shop 2"])
+        self.assertRegex(self.halo("audit list"), r"(?s)(?=.*resource\.pause).*resource\.resume")
+
+    def test_paused_is_said_only_once_no_script_runs(self):
+        site = self.site
+        zone = site.create("shop", size=1)
+        token = site.new_token("dns", tenant={"team": "pay"})["token"]
+        runner = site.runner(SCRIPT + "; until rm go; do sleep 0.05; done; echo end >>runs",
+                             token=token)
+        # The confirmation of the first pause must not count for the second.
+        for runs in (1, 3):
+            site.lines("runs", runs)
+            self.assertIn("the pause is set, but a script of dns may still run",
+                          self.halo("pause zone shop --timeout 0", 1))
+            waiting = site.client([site.halo, "pause", "zone", "shop"], token=OPERATOR)
+            if runs == 1:
+                site.await_log(waiting, "waiting for its runner")
+            (site.root / "go").touch()
+            self.assertEqual(waiting.wait(60), 0)
+            self.assertEqual(site.lines("runs")[runs:], ["end"])
+            self.halo("resume zone shop")
+        runner.terminate()
+        runner.wait(60)
+        self.assertEqual(self.halo("pause zone shop --timeout 0"), "zone/shop paused\n")
+
+        path = f"{API}/resources/{site.call(zone)['id']}"
+        self.assert_refused(409, f"{path}/pause/confirmation?generation=1", "PUT", token=token)
+        self.assert_refused(400, f"{path}/pause/confirmation", "PUT", token=token)
+        self.assert_refused(400, f"{path}/resume", "POST", {"reason": "It has a header."})
+        web = {"team": "web"}
+        editor = site.call("/api/v1/service-tokens", "POST",
+                           {"name": "web", "role": "editor", "tenant": web})["token"]
+        for method, route, caller in (
+                ("GET", "pause", editor), ("POST", "pause", editor), ("POST", "resume", editor),
+                ("PUT", "pause/confirmation?generation=3",
+                 site.new_token("dns", tenant=web)["token"])):
+            self.assert_refused(404, f"{path}/{route}", method, token=caller)
 
     def test_a_pause_outlasts_runners_and_changes_until_it_is_resumed(self):
         site = self.site

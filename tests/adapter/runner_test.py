@@ -9,7 +9,7 @@ import sys
 import time
 import unittest
 
-from adapter_site import OPERATOR, AdapterSite, Balancer, is_alive
+from adapter_site import API, OPERATOR, AdapterSite, Balancer, is_alive
 from machine import until
 from runbook import ROOT
 
@@ -328,6 +328,8 @@ class RunnerTest(unittest.TestCase):
     def test_the_python_example_pages_and_skips_what_it_has_done(self):
         site, names = self.site, [f"db-{number:02}" for number in range(25)]
         oldest, *_ = [site.create(name, "Database") for name in names]
+        paused = site.call(site.create("paused", "Database"))
+        site.call(f"{API}/resources/{paused['id']}/pause", "POST")
         adapter = site.client([sys.executable, "-u", ROOT / "deploy/examples/adapter.py"],
                               token=site.new_token("provisioner")["token"])
         site.report(oldest)

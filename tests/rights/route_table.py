@@ -32,12 +32,14 @@ TABLE: list[tuple[set[str], str]] = [
     (RESOURCE_READERS, """
         GET KIND KIND/{id} KIND/{id}/history KIND/{id}/statuses
         GET /api/hyperfleet/v1/resources/removed watch search kinds tenants pending-resources
-        GET kinds/{kind}"""),
+        GET kinds/{kind} /api/hyperfleet/v1/resources/{id}/pause"""),
     (EDITORS, """
         POST KIND KIND/{id}/revert KIND/{id}/restore undo
+        POST /api/hyperfleet/v1/resources/{id}/pause /api/hyperfleet/v1/resources/{id}/resume
         PATCH,DELETE KIND/{id}"""),
     (REPORTERS, """
         PUT,POST KIND/{id}/statuses
+        PUT /api/hyperfleet/v1/resources/{id}/pause/confirmation
         PUT,DELETE leases/{name}"""),
     (ADMINS | {"issuer"}, "POST KIND/{id}/force-delete"),
 

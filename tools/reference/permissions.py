@@ -90,7 +90,8 @@ def served_routes(program: pathlib.Path) -> list[Route]:
 
 def short_path(route: Route) -> str:
     path = re.sub(r"^(/console|/scim/v2)/.*", r"\1/*", route["path"]).removeprefix("/api/v1/")
-    path = COLLECTION.sub("KIND", path)
+    if not re.search(r"/\{id\}/(pause|resume)", path):  # No kind has these as its own routes.
+        path = COLLECTION.sub("KIND", path)
     return f"`{path}`" + ("†" if route["needsPerson"] else "")
 
 

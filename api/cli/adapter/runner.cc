@@ -12,6 +12,7 @@
 #include "api/cli/adapter/subprocess.h"
 #include "api/cli/adapter/worker.h"
 #include "api/cli/resources/follow.h"
+#include "api/cli/resources/pause.h"
 #include "api/common/json_path.h"
 #include "engine/base/logging.h"
 #include "engine/base/status_message.h"
@@ -71,7 +72,8 @@ void Enqueue(const std::string& adapter, const std::vector<Sighting>& sightings,
                        .reported = ReportedBy(adapter, resource),
                        .is_deleting = resources::IsDeleting(resource),
                        .tenant = tenant,
-                       .name = tenant + PathOfNames(resource)});
+                       .name = tenant + PathOfNames(resource),
+                       .is_paused = resources::IsPaused(resource)});
   }
   std::ranges::stable_partition(present, &Observation::is_deleting);
   for (const Observation& seen : present) {

@@ -37,11 +37,14 @@ void WorkQueue::Observe(const Observation& seen) {
   const bool lost_success =
       std::exchange(entry.seen.reported, seen.reported) == Reported::kSuccess &&
       seen.reported != Reported::kSuccess;
+  const bool was_paused = std::exchange(entry.seen.is_paused, seen.is_paused);
   entry.seen.is_deleting = seen.is_deleting;
   entry.must_run = entry.must_run || seen.generation < entry.seen.generation;
   if (std::exchange(entry.seen.generation, seen.generation) != seen.generation || is_new) {
     entry.is_torn_down = false;
     Restart(entry);
+  } else if (seen.is_paused && !was_paused) {
+    Restart(entry);  // Somebody waits for a worker to confirm the pause.
   } else if (GUARD_AGAINST("adapter.lost-report", lost_success && entry.failures == 0)) {
     Schedule(entry, kFresh);
   }
@@ -105,7 +108,7 @@ void WorkQueue::Open() {
     entry.failures = 0;
     const Reported reported = entry.seen.reported;
     // A namesake may wait until a worker has confirmed the teardown.
-    const bool is_fresh = reported == Reported::kNothing ||
+    const bool is_fresh = reported == Reported::kNothing || entry.seen.is_paused ||
                           (reported == Reported::kSuccess && entry.seen.is_deleting);
     Schedule(entry, is_fresh ? kFresh : reported == Reported::kFailure ? kRetry : kBackground);
   }

@@ -31,6 +31,7 @@ struct Observation {
   // These two never change. The name includes the tenant and the owners' names.
   std::string tenant = {};
   std::string name = id;
+  bool is_paused = false;
 };
 
 // A job returns to the queue with what the worker has learnt, and the next one starts from that.

@@ -131,6 +131,7 @@ class Worker {
     };
     relate(job.id);
     ASSIGN_OR_RETURN(Subject subject, ReadSubject(settings_, get, job.id));
+    ConfirmPause(subject);
     if (GUARD_AGAINST("adapter.lost-write", IsHeld(subject, job, applied_))) {
       return JobEnd::kHeld;
     }
@@ -185,6 +186,16 @@ class Worker {
   }
 
  private:
+  // No command runs for the resource now, because one worker has it at a time. A paused resource
+  // is looked at again and again, which repeats a confirmation that has failed.
+  void ConfirmPause(const Subject& subject) {
+    if (resources::IsPaused(subject.resource) && HasLease()) {
+      connection_.Send(
+          "PUT", absl::StrFormat("/api/hyperfleet/v1/resources/%s/pause/confirmation?generation=%d",
+                                 subject.id, subject.generation()));
+    }
+  }
+
   absl::StatusOr<JobEnd> Run(const Subject& subject, Job& job) {
     Invocation invocation = InvocationFor(subject);
     invocation.secrets =

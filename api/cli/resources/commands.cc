@@ -61,12 +61,24 @@ void AddRestore(Command& halo) {
   AddConsentOptions(command, flags);
 }
 
+void AddRunControlOptions(Command& command, TargetFlags& flags) {
+  AddNameOptions(command, flags, true, "whole names, or at least 8 characters of ids");
+  AddReasonOption(command, flags);
+}
+
 void AddRunControl(Command& halo, const std::string& name, const char* summary,
                    CommandFunction<TargetFlags> function) {
   Command& command = halo.AddCommand(name, summary, "halo " + name + " cluster prod");
-  TargetFlags& flags = BindToResources(command, function);
-  AddNameOptions(command, flags, true, "whole names, or at least 8 characters of ids");
-  AddReasonOption(command, flags);
+  AddRunControlOptions(command, BindToResources(command, function));
+}
+
+void AddPause(Command& halo) {
+  Command& command = halo.AddCommand("pause", "make the runners leave a resource alone",
+                                     "halo pause cluster prod");
+  PauseFlags& flags = BindToResources(command, Pause);
+  AddRunControlOptions(command, flags);
+  command.Add("--timeout", &flags.timeout, "how long to wait for scripts that still run",
+              {.shows_default = true});
 }
 
 void AddUndo(Command& halo) {
@@ -149,7 +161,7 @@ void AddAll(Command& halo) {
   AddNameOptions(history, history_flags, true,
                  "a name, an id or a unique prefix; the whole name or id of a removed one");
   AddMaskFlags(history, history_flags.mask);
-  AddRunControl(halo, "pause", "make the runners leave a resource alone", Pause);
+  AddPause(halo);
   AddRunControl(halo, "resume", "end a resource's pause", Resume);
   AddRunControl(halo, "rerun", "make the adapters work on a resource again", Rerun);
   AddRevert(halo);

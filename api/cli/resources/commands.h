@@ -68,6 +68,9 @@ struct UndoFlags : ClientFlags, ConsentFlags {
 };
 absl::Status Undo(const UndoFlags& flags, Format format, std::ostream& out);
 
+// Reads the value of --timeout. Fails with kInvalidArgument.
+absl::StatusOr<engine::Duration> ParseTimeout(const std::string& text);
+
 struct WaitFlags : TargetFlags, FileFlags {
   std::string goal;
   std::string timeout = "30s";

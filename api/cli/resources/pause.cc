@@ -1,7 +1,12 @@
 #include "api/cli/resources/pause.h"
 
 #include <algorithm>
+#include <iostream>
+#include <utility>
+#include <vector>
 
+#include "api/cli/core/terminal.h"
+#include "api/cli/resources/commands.h"
 #include "api/cli/resources/selector.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
@@ -15,89 +20,125 @@ namespace {
 
 using projections::kPausedLabel;
 
-// Returns the labels that the resource is to have.
-using Relabeler = absl::StatusOr<JsonObject> (*)(const JsonValue& resource);
-
-// Returns whether it has changed anything. Fails with kAborted if another writer came first.
-absl::StatusOr<bool> TryToRelabel(ResourceClient& client, const std::string& path,
-                                  Relabeler relabel) {
-  ASSIGN_OR_RETURN(const Reply current, client.Get(path));
-  if (IsDeleting(current.body)) {
-    return absl::FailedPreconditionError(IsPaused(current.body) ? kPausedDeletionAdvice
-                                                                : "it is being deleted");
-  }
-  ASSIGN_OR_RETURN(JsonObject labels, relabel(current.body));
-  if (labels == MapAt(current.body, "labels")) {
-    return false;
-  }
-  JsonObject body;
-  body["labels"] = std::move(labels);
-  RETURN_IF_ERROR(client.Change("PATCH", path, body, current.etag).status());
-  return true;
+absl::Status AboutResource(const JsonValue& resource, const absl::Status& status) {
+  return status.ok()
+             ? status
+             : absl::Status(status.code(), LabelOf(resource) + ": " + engine::MessageOf(status));
 }
 
-absl::Status RelabelTargets(const TargetFlags& flags, Relabeler relabel, const char* result,
-                            Format format, std::ostream& out) {
-  constexpr int kAttempts = 10;
-  ResourceClient client;
+std::string PathWithoutKind(const JsonValue& resource) {
+  return "resources/" + PercentEncode(TextAt(resource, "id"));
+}
+
+// Opens the client, and finds the resources. Fails if one of them is being deleted.
+absl::StatusOr<JsonArray> FindActiveTargets(ResourceClient& client, const TargetFlags& flags) {
   RETURN_IF_ERROR(client.Open(flags));
   ASSIGN_OR_RETURN(const Targets targets, ReadTargets(client, flags));
   if (targets.names.empty()) {
     return absl::InvalidArgumentError("name a resource after its kind");
   }
-  ASSIGN_OR_RETURN(const JsonArray found, FindTargets(client, targets, {.takes_prefix = false}));
+  ASSIGN_OR_RETURN(JsonArray found, FindTargets(client, targets, {.takes_prefix = false}));
   for (const JsonValue& resource : found) {
-    absl::StatusOr<bool> changed = absl::AbortedError("");
-    for (int attempt = 0; attempt < kAttempts && absl::IsAborted(changed.status()); ++attempt) {
-      changed = TryToRelabel(client, PathOf(*targets.kind, resource), relabel);
+    if (IsDeleting(resource)) {
+      const char* why = IsPaused(resource) ? kPausedDeletionAdvice : "it is being deleted";
+      return AboutResource(resource, absl::FailedPreconditionError(why));
     }
-    if (!changed.ok()) {
-      return {changed.status().code(),
-              LabelOf(resource) + ": " + engine::MessageOf(changed.status())};
+  }
+  return found;
+}
+
+absl::Status PostToResource(ResourceClient& client, const JsonValue& resource, const char* route) {
+  return AboutResource(resource,
+                       client.Change("POST", PathWithoutKind(resource) + route, nullptr).status());
+}
+
+absl::Status AwaitRunners(ResourceClient& client, const JsonValue& resource,
+                          engine::Deadline deadline) {
+  // An idle runner confirms at once, which is not worth a line.
+  auto note_at = engine::Deadline::After(std::chrono::seconds(2));
+  for (engine::Duration pause = kFirstPause;; BackOff(pause, deadline)) {
+    ASSIGN_OR_RETURN(const Reply reply, client.Get(PathWithoutKind(resource) + "/pause"));
+    if (!FlagAt(reply.body, "paused")) {
+      return absl::FailedPreconditionError("somebody has resumed it meanwhile");
     }
-    RETURN_IF_ERROR(
-        PrintOutcome(LabelOf(resource), resource, *changed ? result : "unchanged", format, out));
+    std::vector<std::string> adapters;
+    for (const JsonValue& adapter : ListAt(reply.body, "awaited_adapters")) {
+      adapters.push_back(Printable(TextAt(adapter, "")));
+    }
+    if (adapters.empty()) {
+      return absl::OkStatus();
+    }
+    const std::string why = "a script of " + JoinTexts(adapters, ", ") + " may still run";
+    if (deadline.HasPassed()) {
+      return absl::DeadlineExceededError(
+          "the pause is set, but " + why +
+          ", because its runner has not confirmed the pause; run `halo pause` again to wait on");
+    }
+    if (note_at.HasPassed()) {
+      note_at = engine::Deadline::Infinite();
+      std::cerr << LabelOf(resource) << ": " << why << "; waiting for its runner\n";
+    }
   }
-  return absl::OkStatus();
 }
 
-absl::StatusOr<JsonObject> LabelsToPause(const JsonValue& resource) {
-  JsonObject labels = MapAt(resource, "labels");
-  labels[kPausedLabel] = "true";
-  return labels;
-}
-
-absl::StatusOr<JsonObject> LabelsToResume(const JsonValue& resource) {
-  JsonObject labels = MapAt(resource, "labels");
-  if (IsPaused(resource)) {
-    labels.erase(kPausedLabel);
-  }
-  return labels;
-}
-
-absl::StatusOr<JsonObject> LabelsToRerun(const JsonValue& resource) {
-  if (IsPaused(resource)) {
+// Fails with kAborted if another writer came first.
+absl::Status TryToRerun(ResourceClient& client, const std::string& path) {
+  ASSIGN_OR_RETURN(const Reply current, client.Get(path));
+  if (IsPaused(current.body)) {
     return absl::FailedPreconditionError("it is paused; `halo resume` runs it again");
   }
-  JsonObject labels = MapAt(resource, "labels");
+  JsonObject labels = MapAt(current.body, "labels");
   // A label's value cannot have a colon.
   labels[projections::kRerunLabel] =
       Substitute(engine::FormatTimestamp(engine::SystemClock().Now()), {{":", "-"}});
-  return labels;
+  JsonObject body;
+  body["labels"] = std::move(labels);
+  return client.Change("PATCH", path, body, current.etag).status();
 }
 
 }  // namespace
 
-absl::Status Pause(const TargetFlags& flags, Format format, std::ostream& out) {
-  return RelabelTargets(flags, LabelsToPause, "paused", format, out);
+absl::Status Pause(const PauseFlags& flags, Format format, std::ostream& out) {
+  ASSIGN_OR_RETURN(const engine::Duration timeout, ParseTimeout(flags.timeout));
+  ResourceClient client;
+  ASSIGN_OR_RETURN(const JsonArray found, FindActiveTargets(client, flags));
+  for (const JsonValue& resource : found) {
+    RETURN_IF_ERROR(PostToResource(client, resource, "/pause"));
+  }
+  const auto deadline = engine::Deadline::After(timeout);
+  for (const JsonValue& resource : found) {
+    RETURN_IF_ERROR(AboutResource(resource, AwaitRunners(client, resource, deadline)));
+    RETURN_IF_ERROR(PrintOutcome(LabelOf(resource), resource,
+                                 IsPaused(resource) ? "unchanged" : "paused", format, out));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Resume(const TargetFlags& flags, Format format, std::ostream& out) {
-  return RelabelTargets(flags, LabelsToResume, "resumed", format, out);
+  ResourceClient client;
+  ASSIGN_OR_RETURN(const JsonArray found, FindActiveTargets(client, flags));
+  for (const JsonValue& resource : found) {
+    RETURN_IF_ERROR(PostToResource(client, resource, "/resume"));
+    RETURN_IF_ERROR(PrintOutcome(LabelOf(resource), resource,
+                                 IsPaused(resource) ? "resumed" : "unchanged", format, out));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Rerun(const TargetFlags& flags, Format format, std::ostream& out) {
-  return RelabelTargets(flags, LabelsToRerun, "will run again", format, out);
+  constexpr int kAttempts = 10;
+  ResourceClient client;
+  ASSIGN_OR_RETURN(const JsonArray found, FindActiveTargets(client, flags));
+  for (const JsonValue& resource : found) {
+    ASSIGN_OR_RETURN(const Kind* kind, client.FindKind(TextAt(resource, "kind")));
+    absl::Status status = absl::AbortedError("");
+    for (int attempt = 0; attempt < kAttempts && absl::IsAborted(status); ++attempt) {
+      status = TryToRerun(client, PathOf(*kind, resource));
+    }
+    RETURN_IF_ERROR(AboutResource(resource, status));
+    RETURN_IF_ERROR(PrintOutcome(LabelOf(resource), resource, "will run again", format, out));
+  }
+  return absl::OkStatus();
 }
 
 bool IsPaused(const JsonValue& resource) {
@@ -138,6 +179,10 @@ JsonObject WithRunLabelsOf(const JsonValue& live, JsonObject writable) {
     if (const JsonValue* value = MapAt(live, "labels").if_contains(key)) {
       writable.at("labels").as_object().emplace(key, *value);
     }
+  }
+  // The server keeps a pause, whatever value a document gives the label.
+  if (IsPaused(live)) {
+    writable.at("labels").as_object()[kPausedLabel] = "true";
   }
   return writable;
 }

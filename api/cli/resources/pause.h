@@ -7,7 +7,11 @@
 
 namespace api::cli::resources {
 
-absl::Status Pause(const TargetFlags& flags, Format format, std::ostream& out);
+struct PauseFlags : TargetFlags {
+  std::string timeout = "10m";
+};
+// Returns once no script runs for the resources. They stay paused if that takes too long.
+absl::Status Pause(const PauseFlags& flags, Format format, std::ostream& out);
 absl::Status Resume(const TargetFlags& flags, Format format, std::ostream& out);
 absl::Status Rerun(const TargetFlags& flags, Format format, std::ostream& out);
 

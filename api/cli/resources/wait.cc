@@ -167,14 +167,18 @@ absl::StatusOr<Awaited> AwaitedByName(ResourceClient& client, const WaitFlags& f
 
 }  // namespace
 
-absl::Status Wait(const WaitFlags& flags, Format format, std::ostream& out) {
-  RETURN_IF_ERROR(CheckNamesOrFiles(flags, flags));
-  ASSIGN_OR_RETURN(const Goal goal, ParseGoal(flags.goal));
-  const std::optional<engine::Duration> timeout = ParseDelay(flags.timeout);
+absl::StatusOr<engine::Duration> ParseTimeout(const std::string& text) {
+  const std::optional<engine::Duration> timeout = ParseDelay(text);
   if (!timeout) {
     return absl::InvalidArgumentError("--timeout takes a duration such as 30s, 10m or 1h");
   }
-  const engine::Duration limit = std::min<engine::Duration>(*timeout, std::chrono::years(100));
+  return std::min<engine::Duration>(*timeout, std::chrono::years(100));
+}
+
+absl::Status Wait(const WaitFlags& flags, Format format, std::ostream& out) {
+  RETURN_IF_ERROR(CheckNamesOrFiles(flags, flags));
+  ASSIGN_OR_RETURN(const Goal goal, ParseGoal(flags.goal));
+  ASSIGN_OR_RETURN(const engine::Duration limit, ParseTimeout(flags.timeout));
   FollowRequest request{.query = {.is_brief = true}, .deadline = engine::Deadline::After(limit)};
   ResourceClient client;
   client.set_deadline(engine::Deadline::After(std::max(limit, kFirstLookTime)));

@@ -95,12 +95,14 @@ std::map<std::string, projections::LostWrite> FindWritesOfResource(const KeyDiff
   const schemas::Resource* now = ResourceOfState(difference.now);
   const schemas::Resource* common = ResourceOfState(difference.common);
   const schemas::ScheduledDeletion* schedule = lost.scheduled_deletion();
-  const bool has_new_generation = common == nullptr || common->generation() != lost.generation();
+  // The beginning of a pause leaves the generation alone.
+  const bool is_changed = common == nullptr || common->generation() != lost.generation() ||
+                          !HaveSameContent(*common, lost);
   const bool has_old_schedule =
       schedule != nullptr && common != nullptr &&
       GUARD_AGAINST("deletion.lost-postponement", DeletedAt(*common) == DeletedAt(lost));
   // Nobody has changed a resource whose deletion Halo has only postponed since the fork.
-  if (has_old_schedule && !has_new_generation) {
+  if (has_old_schedule && !is_changed) {
     return {};
   }
   const auto write = [&](const char* action, const flatbuffers::String* by, std::int64_t at,
@@ -134,7 +136,7 @@ std::map<std::string, projections::LostWrite> FindWritesOfResource(const KeyDiff
     writes[projections::kLostRestoreSuffix] = write("resource.restore", lost.updated_by(),
                                                     std::max(lost.updated_time(), DeletedAt(*now)));
   }
-  if ((has_new_generation && !HaveSameContent(lost, *now)) || (undoes_deletion && !is_restore)) {
+  if ((is_changed && !HaveSameContent(lost, *now)) || (undoes_deletion && !is_restore)) {
     writes[""] = write("resource.patch", lost.updated_by(), lost.updated_time());
   }
   if (schedule != nullptr && !has_old_schedule && DeletedAt(*now) == 0) {

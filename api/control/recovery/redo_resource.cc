@@ -11,6 +11,7 @@
 #include "projections/resources/facts.h"
 #include "projections/resources/lost_writes.h"
 #include "projections/resources/rollback.h"
+#include "projections/resources/run_labels.h"
 
 namespace api::recovery {
 namespace {
@@ -158,7 +159,8 @@ Judgement JudgeLostState(const ResourceState& lost, bool exists, const std::stri
                                     .labels = lost.labels,
                                     .actor = actor,
                                     .references = AsRequested(lost.references),
-                                    .cancels_deletion = !lost.scheduled_deletion},
+                                    .cancels_deletion = !lost.scheduled_deletion,
+                                    .pauses = projections::HasPause(lost.labels)},
                                    context);
   }
   return projections::JudgeCreate(

@@ -90,6 +90,24 @@ TEST_P(LostDeletionTest, ARecoverysOwnChangeIsNoConflictButAnothersStillIs) {
   EXPECT_EQ(Summary(deleted), "resized, waiting");
 }
 
+TEST_P(LostDeletionTest, ALostPauseAndALostResumeAreListedAndApplied) {
+  const Answer paused = kind_cases::Create(a(), "paused");
+  const Answer resumed = kind_cases::Create(a(), "resumed");
+  const auto post = [this](const Answer& resource, const char* route) {
+    EXPECT_EQ(a().Post("/api/hyperfleet/v1/resources/" + resource.At("/id") + route).status, 200);
+  };
+  post(resumed, "/pause");
+  const std::size_t backup = Save();
+  post(paused, "/pause");
+  post(resumed, "/resume");
+  Restore(backup);
+  EXPECT_THAT(ListedWrites(), testing::UnorderedElementsAre("resource.patch Database/paused",
+                                                            "resource.patch Database/resumed"));
+  EXPECT_EQ(ApplyAll().At("/remaining"), "0");
+  EXPECT_THAT(a().Get(paused.At("/href")).body, HasSubstr("halo/paused"));
+  EXPECT_THAT(a().Get(resumed.At("/href")).body, testing::Not(HasSubstr("halo/paused")));
+}
+
 TEST_P(LostDeletionTest, TheHistoryShowsThatAnAppliedPatchHasCancelledADeletion) {
   const std::string href = AddWaiting("undone");
   const std::size_t backup = Save();

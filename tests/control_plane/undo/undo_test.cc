@@ -81,6 +81,7 @@ TEST_P(UndoTest, RunLabelsAreNoChangeForAnUndo) {
   }
   Patch(by_other, pause);
   Patch(by_self, pause, By(kScript));
+  EXPECT_EQ(Send("POST", "resources/" + resumed.At("/id") + "/resume").status, 200);
   Patch(resumed, R"("labels":{"halo/rerun":"now"})");
   Patch(relabelled, R"("labels":{"halo/paused":"true","by":"alice"})");
 
@@ -109,7 +110,7 @@ TEST_P(UndoTest, AnUndoDeletesAPausedResourceOnlyAfterItsResume) {
   EXPECT_EQ(Each(refused, "/changes", "name"), "");
   EXPECT_THAT(Each(refused, "/conflicts", "why"),
               AllOf(HasSubstr("it depends on Version 'child'"), HasSubstr("`halo resume`")));
-  Patch(child, R"("labels":{})");
+  EXPECT_EQ(Send("POST", "resources/" + child.At("/id") + "/resume").status, 200);
   EXPECT_EQ(Each(Undo(since), "/changes", "action"), "delete delete ");
 }
 
