@@ -189,6 +189,8 @@ interface ResourceDetail {
   revisions: Paged<Revision & { older?: Resource }>;
   etag: string;
   waits: Api['AdapterWait'][];
+  /** The adapters whose runners have yet to confirm the pause. */
+  awaited?: string[];
 }
 /** The kind and the tenant that a list of resources shows, and the other choices. */
 interface ResourceScope {

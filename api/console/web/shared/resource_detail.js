@@ -8,6 +8,7 @@ import { loadPaged, paged } from '../ui/paging.js';
 import { facts, named, note, quote, status, time, timeline, withCommands } from '../ui/parts.js';
 import { differences } from './resource_differences.js';
 import { ownerLinks } from './resource_owners.js';
+import { loadAwaited } from './resource_pause.js';
 import { revisionActions } from './resource_undo.js';
 import { RESOURCE, conditionOf, deletionTime, isPaused, read, resourceState } from './resources.js';
 import { maskAt, maskOf, maskedText } from './secrets.js';
@@ -46,13 +47,16 @@ export async function loadResource(id) {
   const last = resource ?? revisions.rows.find((row) => row.resource)?.resource;
   const name = last ? fullName(last) : id;
   const etag = newest?.etag ?? '';
-  return { id, name, resource, last, revisions, etag, waits: pending.items[0]?.waitsFor ?? [] };
+  const waits = pending.items[0]?.waitsFor ?? [];
+  return { id, name, resource, last, revisions, etag, waits, awaited: await loadAwaited(resource) };
 }
 
-/** @param {Pick<ResourceDetail, 'resource' | 'waits'>} detail */
-export function standing({ resource, waits }, isPast = false) {
+/** @param {Pick<ResourceDetail, 'resource' | 'waits' | 'awaited'>} detail */
+export function standing({ resource, waits, awaited }, isPast = false) {
   if (!resource) return status('off', 'Removed');
   const [state, word] = resourceState(resource, waits, isPast);
+  if (awaited?.length)
+    return status('busy', `Pausing. A script of ${some(awaited)} may still run.`);
   if (isPaused(resource)) return status(state, `${word}. No runner starts a script for it.`);
   const failed = waits.find((wait) => wait.state === 'failed');
   if (failed) {
@@ -88,10 +92,12 @@ export function resourceFacts(resource, owners, point) {
   });
 }
 
-/** @param {Revision} revision */
-function deed({ action, restored, removal, reverted_to: generation, deletion, resource }) {
+/** @param {Revision & {older?: Resource}} revision */
+function deed({ action, restored, removal, reverted_to: generation, deletion, resource, older }) {
   if (deletion) return resource?.delete_refusal ? 'Deletion refused' : `Deletion ${deletion}`;
   if (generation) return `Reverted to generation ${generation}`;
+  if (action === 'patch' && older && resource && isPaused(older) !== isPaused(resource))
+    return isPaused(resource) ? 'Paused' : 'Resumed';
   if (removal?.cause === 'forced') return 'Force-deleted';
   return restored ? 'Restored' : DEEDS[action];
 }
@@ -100,7 +106,7 @@ function deed({ action, restored, removal, reverted_to: generation, deletion, re
 const deletionOutlook = (resource) =>
   h('div', quote(withCommands(resource.delete_refusal)) || ['Due after ', deletionTime(resource)]);
 
-/** Scheduling or cancelling a deletion keeps the generation. @param {Resource} one */
+/** A pause keeps the generation, and so does a deletion's delay. @param {Resource} one */
 const versionOf = (one) =>
   [one.generation, one.updated_time, one.delete_after, one.delete_refusal].join();
 

@@ -9,6 +9,7 @@ import { ask } from '../ui/dialog.js';
 import { link, note } from '../ui/parts.js';
 import { toast } from '../ui/toast.js';
 import { differences } from './resource_differences.js';
+import { pauseStays } from './resource_pause.js';
 import { changedSince, readNewest, readRevisions } from './resource_versions.js';
 import { RESOURCE, WHO_SEES_IT, bodyOf, kindName } from './resources.js';
 import { mayEdit, mayRead } from './tenants.js';
@@ -53,6 +54,7 @@ async function askRevert(current, etag, generation) {
       isSame
         ? ['tick', 'Its spec, labels and references already are as they were then.']
         : ['busy', [`It gets generation ${planned.generation}:`, differences(current, planned)]],
+      pauseStays(current, etag),
     ],
     reason: isSame ? undefined : WHO_SEES_IT,
     cancel: 'Keep it',
@@ -189,8 +191,8 @@ async function showLeft(done) {
   });
 }
 
-/** @param {Revision} revision */
-async function askUndo({ actor, tx: since }) {
+/** @param {Revision} revision @param {Resource | undefined} current @param {string} etag */
+async function askUndo({ actor, tx: since }, current, etag) {
   /** @param {Params} params @param {object} more @returns {Promise<Api['UndoPlan']>} */
   const undo = async (params, more) =>
     bodyOf(await send('POST', 'undo', params, JSON.stringify({ actor, since, ...more })));
@@ -202,6 +204,7 @@ async function askUndo({ actor, tx: since }) {
     effects: [
       !changes.length && ['tick', 'There is nothing to undo.'],
       ...planTotals(plan),
+      pauseStays(current, etag),
       changes.some((one) => one.action === 'restore' && !one.deletion) && ONLY_THE_RECORD,
     ],
     fields: planPages(plan),
@@ -268,7 +271,7 @@ export function revisionActions(revision, { resource: current, etag, last }) {
           action('Revert to this…', () => askRevert(current, etag, resource.generation), options),
           ' · ',
         ],
-      action('Undo from here…', () => askUndo(revision), options),
+      action('Undo from here…', () => askUndo(revision, current, etag), options),
     )
   );
 }

@@ -10,7 +10,6 @@ export const RESOURCE = '/api/hyperfleet/v1/resources/{id}';
 export const ROW_FIELDS =
   'kind,name,href,tenancy,owner_references,generation,updated_time,status.conditions,' +
   'labels,deleted_time,delete_after,delete_refusal';
-export const PAUSED_LABEL = 'halo/paused';
 export const WHO_SEES_IT = 'The history and the audit show it';
 
 /** @typedef {Api['AdapterWait']['state'] | 'waiting' | 'done'} Progress */
@@ -64,7 +63,7 @@ export const conditionOf = (resource, type) =>
 
 /** As in `halo get`, a deletion that has begun comes first. @param {Resource} resource */
 export const isPaused = ({ labels, deleted_time: deleted }) =>
-  !deleted && labels?.[PAUSED_LABEL] === 'true';
+  !deleted && labels?.['halo/paused'] === 'true';
 
 /** @param {Resource} resource */
 export const deletionTime = (resource) => time(resource.delete_after, dateAndClock);

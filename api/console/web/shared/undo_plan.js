@@ -7,7 +7,7 @@ import { status, time, withCommands } from '../ui/parts.js';
 import { dateAndClock, parseTime } from '../ui/time_input.js';
 import { differences } from './resource_differences.js';
 import { loadOwners, pathOf } from './resource_owners.js';
-import { kindName } from './resources.js';
+import { isPaused, kindName } from './resources.js';
 
 const STEPS_ON_A_PAGE = 20;
 const VERBS = {
@@ -82,7 +82,12 @@ function stepLine(step) {
   const subject = `The ${kindName(step.kind)} ${fullName(step)}`;
   if ('why' in step) return status('warn', `${subject} stays: `, whyItStays(step), '.');
   const [from, to] = /** @type {Resource[]} */ (/** @type {unknown} */ ([step.from, step.to]));
-  return status(markOf(step), `${subject} ${outcome(step)}.`, from && differences(from, to));
+  const pause = to && isPaused(to) ? ' It stays paused.' : '';
+  return status(
+    markOf(step),
+    `${subject} ${outcome(step)}.${pause}`,
+    from && differences(from, to),
+  );
 }
 
 /** @param {Api['UndoPlan']} plan @returns {Question['fields']} */
