@@ -157,6 +157,12 @@ async function aLife() {
   await call('PUT', `${one}/statuses`, 400, { adapter: 'dns' });
   await call('GET', `${one}/statuses`, 200);
   await call('GET', one, 200);
+  const kindless = `${root}/resources/${one.split('/').at(-1)}`;
+  await call('POST', `${kindless}/pause`, 200);
+  await call('GET', `${kindless}/pause`, 200);
+  await call('PUT', `${kindless}/pause/confirmation?generation=2`, 204);
+  await call('PUT', `${kindless}/pause/confirmation?generation=1`, 409);
+  await call('POST', `${kindless}/resume`, 200);
   await call('POST', `${one}/force-delete`, 409, { reason: 'stuck' });
   await call('DELETE', one, 202);
   await call('DELETE', one, 202);

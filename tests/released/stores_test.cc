@@ -148,7 +148,9 @@ class ReleasedCredentialsTest : public ReleasedStoreTest {
                                    WithOwnToken(std::string(api::ViewOf(header.value()))));
     }
     ASSERT_OK_AND_ASSIGN(const auto response, Send(request));
-    EXPECT_EQ(response.status, recorded.at("status").as_int64())
+    // This patch ended a pause, which only a resume does now. A tag that is stale would get 412.
+    const bool ends_pause = name == "write with the current tag";
+    EXPECT_EQ(response.status, ends_pause ? 409 : recorded.at("status").as_int64())
         << name << ": " << response.body << server_->process().Stderr();
     if (const JsonValue* answer = recorded.if_contains("answer")) {
       ExpectKept(*answer, Parse(response.body), name);
