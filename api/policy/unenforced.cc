@@ -2,6 +2,8 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/policy/findings.h"
+
 namespace api::policy {
 
 std::vector<Issue> UnenforcedSections(const Policy& policy) {
@@ -26,6 +28,24 @@ std::vector<Issue> UnenforcedSections(const Policy& policy) {
   name(policy.root, "agents.deniedTools", "");
   if (policy.gateway) {
     name(*policy.gateway, "dlp", "");
+  }
+  return warnings;
+}
+
+std::vector<Issue> UnlimitedScorecards(const Policy& policy) {
+  std::vector<Issue> warnings;
+  for (const Document& rollout : policy.rollouts) {
+    std::size_t index = 0;
+    for (const JsonValue& step : ListAt(rollout.json, "steps")) {
+      const std::string path = ElementPath("steps", index++) + ".gates.scorecard";
+      const JsonValue& card = ValueAt(step, "gates.scorecard");
+      if (card.is_object() && ValueAt(card, "maxRegression").is_null() &&
+          ValueAt(card, "nonInferiorityMargin").is_null()) {
+        warnings.push_back(IssueIn(rollout, /*is_error=*/false, path,
+                                   "it allows any drop from the control; write `maxRegression: 0`, "
+                                   "which is Halos' default, or the drop that you accept"));
+      }
+    }
   }
   return warnings;
 }

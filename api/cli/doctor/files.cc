@@ -39,10 +39,12 @@ void CheckPolicyDirectory(const DoctorFlags& flags, const std::optional<Portal>&
   const std::string& directory = flags.policy_dir;
   const CheckedPolicy checked = CheckDirectory(directory).value_or(CheckedPolicy());
   for (const policy::Issue& issue : checked.issues) {
-    findings.Warn("policy", issue.ToString(),
-                  issue.is_error
-                      ? "Correct it. After an import from Halos, no server starts with an error."
-                      : "Make sure that this is what you want, or change the policy.");
+    if (issue.is_error) {
+      findings.Fail("policy", issue.ToString(), "Correct the policy.");
+    } else {
+      findings.Warn("policy", issue.ToString(),
+                    "Make sure that this is what you want, or change the policy.");
+    }
   }
   if (checked.accepted == nullptr) {
     findings.Fail("policy", "a server would refuse the policy in " + directory,
