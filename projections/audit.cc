@@ -79,6 +79,10 @@ absl::StatusOr<engine::AuditEntry> AuditProjection::Verify(const engine::Record&
   if (!GUARD("audit.seq", entry->seq == record.position)) {
     return Broken(record, absl::StrFormat("its seq is %d", engine::Raw(entry->seq)));
   }
+  // Only an import brings redacted entries, and it comes before any reader.
+  if (GUARD_AGAINST("redaction.not-appended", is_replayed_ && IsRedacted(record.payload.view()))) {
+    return Broken(record, "it is marked as redacted, but was not imported");
+  }
   // A chain that starts late is judged by CheckReplayed. The follower has proved its floor.
   if (total_ == 0) {
     return entry;
@@ -124,11 +128,20 @@ absl::Status AuditProjection::Apply(const engine::Record& record) {
   if (cuts) {
     Cut(*std::move(cut));
   }
-  head_ = engine::AuditHash(record.payload.view());
+  const std::string_view payload = record.payload.view();
+  redactions_.Take(seq, entry.what, payload);
+  head_ = AuditLink(payload);
   total_ = engine::Raw(record.position);
-  index_->Add(entry, head_);
+  // The index has the hash of the bytes, so that readers notice any later edit.
+  index_->Add(entry, IsRedacted(payload) ? engine::AuditHash(payload) : head_);
   Remember(record.position, record.payload);
   return absl::OkStatus();
+}
+
+absl::Status AuditProjection::CheckReplayed() {
+  is_replayed_ = true;
+  RETURN_IF_ERROR(redactions_.Check());
+  return start_.Check();
 }
 
 void AuditProjection::Remember(engine::Position seq, engine::Payload payload) {
@@ -199,6 +212,8 @@ void AuditProjection::Reset() {
   head_.clear();
   cut_ = {};
   start_ = {};
+  redactions_ = {};
+  is_replayed_ = false;
   recent_.Clear();
   index_ = std::make_shared<AuditIndex>();
   oldest_ = engine::Position::kBeforeFirst;

@@ -19,6 +19,7 @@
 #include "engine/state/view.h"
 #include "projections/audit_cut.h"
 #include "projections/audit_index.h"
+#include "projections/audit_redaction.h"
 #include "schemas/streams.h"
 
 namespace projections {
@@ -88,7 +89,7 @@ class AuditProjection final : public engine::Projection {
   engine::StreamId stream() const override { return AuditTrail::kStream; }
   std::uint32_t fold_version() const override { return 1; }
   absl::Status Apply(const engine::Record& record) override;
-  absl::Status CheckReplayed() override { return start_.Check(); }
+  absl::Status CheckReplayed() override;
   std::shared_ptr<const engine::ProjectionImage> Publish() override;
   absl::Status Load(std::string_view part) override;
   void Reset() override;
@@ -108,6 +109,8 @@ class AuditProjection final : public engine::Projection {
   std::string head_;
   AuditCut cut_;
   AuditStart start_;  // Only a replay from the first row feeds it.
+  AuditRedactions redactions_;
+  bool is_replayed_ = false;
   engine::PersistentTree<RecentEntry, RecentLess> recent_;
   engine::Position oldest_ = engine::Position::kBeforeFirst;  // Of `recent_`.
   std::size_t recent_bytes_ = 0;

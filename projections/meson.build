@@ -24,7 +24,7 @@ projections_lib = static_library('projections',
         'resources/references.cc', 'resources/removal.cc', 'resources/rollback.cc',
         'resources/delayed_deletion.cc', 'resources/tenant_bytes.cc',
         'resources/remove.cc', 'resources/state.cc', 'resources/tenant_scope.cc', 'saved_text.cc'),
-  files('audit_cut.cc', 'rewind.cc'),
+  files('audit_cut.cc', 'audit_redaction.cc', 'rewind.cc'),
   conditions_sources, list_sources, statuses_sources,
   include_directories: root_inc, dependencies: [pch_dep, cel_dep, engine_dep, schemas_dep])
 # Each keyed projection instantiates large templates, which are slow to optimise.

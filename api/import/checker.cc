@@ -16,7 +16,7 @@ bool HoldsDocuments(engine::StreamId stream) {
 
 }  // namespace
 
-absl::Status AuditChain::Add(const engine::AuditEntry& entry, std::string hash) {
+absl::Status AuditChain::Add(const engine::AuditEntry& entry, std::string_view payload) {
   if (Raw(entry.seq) != total + 1) {
     return absl::DataLossError(
         absl::StrFormat("seq %d stands where seq %d belongs", Raw(entry.seq), total + 1));
@@ -26,8 +26,8 @@ absl::Status AuditChain::Add(const engine::AuditEntry& entry, std::string hash) 
         absl::StrFormat("prev of seq %d is not the hash of the entry before", Raw(entry.seq)));
   }
   start.Take(entry);
-  ++total;
-  head = std::move(hash);
+  redactions.Take(++total, entry.what, payload);
+  head = projections::AuditLink(payload);
   return absl::OkStatus();
 }
 
@@ -50,8 +50,7 @@ absl::Status Checker::Inspect(const engine::Record& record) {
     if (entry.ok() && rows_of(record.stream) == 1) {
       audit_ = {Raw(record.position) - 1, entry->prev};  // Finish judges a late start.
     }
-    status =
-        entry.ok() ? audit_.Add(*entry, engine::AuditHash(record.payload.view())) : entry.status();
+    status = entry.ok() ? audit_.Add(*entry, record.payload.view()) : entry.status();
   } else if (stream.projection != nullptr) {
     status = stream.projection->Apply(record);
   }
@@ -84,6 +83,7 @@ std::vector<std::pair<std::string, std::uint64_t>> Checker::StateDigests() {
 
 absl::Status Checker::Finish() const {
   RETURN_IF_ERROR(LoadChecker::Finish());
+  RETURN_IF_ERROR(audit_.redactions.Check());
   return audit_.start.Check();
 }
 

@@ -8,16 +8,18 @@
 #include "engine/backend/load_checker.h"
 #include "engine/state/projection.h"
 #include "projections/audit_cut.h"
+#include "projections/audit_redaction.h"
 
 namespace api::importing {
 
 struct AuditChain {
   // Fails with kDataLoss unless the entry is the next one.
-  absl::Status Add(const engine::AuditEntry& entry, std::string hash);
+  absl::Status Add(const engine::AuditEntry& entry, std::string_view payload);
 
   std::uint64_t total = 0;
   std::string head;
   projections::AuditStart start = {};
+  projections::AuditRedactions redactions = {};
 };
 
 class Checker final : public engine::LoadChecker {
@@ -33,7 +35,7 @@ class Checker final : public engine::LoadChecker {
   // to `next` unless that is null.
   Checker(std::vector<std::unique_ptr<engine::Projection>> projections, engine::LoadSink* next);
 
-  // It also checks where the audit begins.
+  // It also checks where the audit begins, and its redacted entries.
   absl::Status Finish() const override;
 
   // Returns the state digest of each projection that has records, by the name of its stream.

@@ -134,11 +134,10 @@ absl::Status ReadHalosDirectory(const std::string& dir, const SourceListing& lis
       HalosFile file{
           std::bind_front(ForEachLine, folder + name), std::filesystem::path(name).stem(),
           std::bind_front(ReadTextFile, folder + name, kMaxDataFileBytes), journal, sink};
+      file.keeps_all_approvals = covers == Covers::kAccept;
       RETURN_IF_ERROR(At(name, part.read(file)));
       copied += file.copied;
-      if (file.skipped > 0) {
-        report.skipped.emplace_back(name, file.skipped);
-      }
+      ReportLossesOf(file, name, report);
     }
     report.AddCount(part.label, copied);
   }
@@ -188,6 +187,13 @@ absl::Status CheckSomeLineRead(std::uint64_t copied, std::uint64_t skipped) {
              : absl::DataLossError(
                    "no line is a record that belongs there; restore the original, or remove it to "
                    "go on without it");
+}
+
+void ReportLossesOf(const HalosFile& file, const std::string& name, Report& report) {
+  if (file.skipped > 0) {
+    report.skipped.emplace_back(name, file.skipped);
+  }
+  report.LeaveOut(file.void_approvals, "approvals in " + name + ", which people must give again");
 }
 
 absl::Status HalosFile::ReadLines(const std::function<absl::Status(const JsonFields&)>& take) {

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/control/tokens/halos_exchanges.h"
 #include "api/import/checker.h"
 #include "api/import/halos_files.h"
 #include "api/import/lines.h"
@@ -29,41 +30,47 @@ std::string CanonicalAuditLine(const JsonFields& line) {
   return text.replace(text.find(zero), zero.size(), line.Text("time"));
 }
 
+// Returns the bytes that an erasure has vouched for, which include the entry's former hash.
+std::string RedactedAuditLine(std::string_view text, const JsonFields& line) {
+  if (engine::DecodeAuditEntry(text).ok()) {
+    return std::string(text);
+  }
+  std::string canonical = CanonicalAuditLine(line);
+  canonical.insert(canonical.size() - 2, line.Text("hash"));
+  return canonical.insert(canonical.rfind(R"(,"prev":")"), R"(,"redacted":true)");
+}
+
 struct HalosAuditReader {
   absl::Status Take(std::string_view text) {
     // A line as Halos writes it ends with the 64 digits of its hash and `"}`.
     const std::size_t cut = text.size() - std::min<std::size_t>(text.size(), 66);
     std::string payload = std::string(text.substr(0, cut)) + "\"}";
-    std::string hash = engine::AuditHash(payload);
-    if (text.substr(cut) != hash + "\"}") {
+    if (text.substr(cut) != engine::AuditHash(payload) + "\"}") {
       const JsonFields line(engine::ValidAuditText(text));
       if (line.Integer("seq") == 0 && line.Text("hash").empty()) {
         ++skipped;
         return At(kBrokenSourceChain, CheckSkippedLine(text));
       }
       if (line.Bool("redacted")) {
-        return absl::FailedPreconditionError(absl::StrFormat(
-            "audit entry %d is redacted (subject.erase); this release cannot import a chain after "
-            "an erasure",
-            line.Integer("seq")));
+        return Link(RedactedAuditLine(text, line));
       }
       payload = CanonicalAuditLine(line);
-      hash = engine::AuditHash(payload);
-      if (!GUARD("import.audit-hash", hash == line.Text("hash"))) {
+      if (!GUARD("import.audit-hash", engine::AuditHash(payload) == line.Text("hash"))) {
         return absl::DataLossError(absl::StrFormat("%s: seq %d does not match its hash",
                                                    kBrokenSourceChain, line.Integer("seq")));
       }
     }
-    return Link(std::move(payload), std::move(hash));
+    return Link(std::move(payload));
   }
 
-  absl::Status Link(std::string payload, std::string hash) {
+  absl::Status Link(std::string payload) {
     const auto entry = engine::DecodeAuditEntry(payload);
     RETURN_IF_ERROR(At(kBrokenSourceChain, entry.status()));
     if (chain.total == 0 && skipped == 0) {
       chain = missing = {Raw(entry->seq) - 1, entry->prev};
     }
-    RETURN_IF_ERROR(At(kBrokenSourceChain, chain.Add(*entry, std::move(hash))));
+    RETURN_IF_ERROR(At(kBrokenSourceChain, chain.Add(*entry, payload)));
+    exchanges.Take(*entry);
     const auto& details = entry->what.details;
     for (const auto& [name, value] : details) {
       is_trimmed |= entry->what.action == projections::kAuditCutAction && value == missing.head;
@@ -91,7 +98,22 @@ struct HalosAuditReader {
   bool is_trimmed = false;
   std::uint64_t skipped = 0;
   std::map<std::string, std::string> last_signed = {};  // The details of the newest signed entry.
+  HalosExchanges exchanges = {};
 };
+
+absl::Status AddHalosExchanges(const HalosExchanges& exchanges, JournalBuilder& journal,
+                               Report& report) {
+  for (const auto& [name, body] : exchanges.Documents()) {
+    RETURN_IF_ERROR(
+        journal.AddDocument(schemas::kDocumentsStream, {kHalosExchangeKind, name}, body));
+  }
+  if (exchanges.last() > 0) {
+    report.notes.push_back("Halo will not exchange a CI token that was issued by " +
+                           engine::FormatTimestamp({exchanges.last() * 1'000'000}) +
+                           ", when Halos last exchanged one");
+  }
+  return absl::OkStatus();
+}
 
 // The record reveals a chain that has lost its signed entries. They repeat it, so it is not copied.
 absl::Status CheckSigningRecord(const std::string& text,
@@ -137,7 +159,13 @@ absl::StatusOr<AuditChain> ReadHalosAudit(const HalosAudit& audit, JournalBuilde
         audit.remedy));
   }
   RETURN_IF_ERROR(CheckSigningRecord(audit.signing_record, reader.last_signed));
+  RETURN_IF_ERROR(At(kBrokenSourceChain, reader.chain.redactions.Check()));
   report.AddCount("audit", reader.chain.total - reader.missing.total);
+  if (const std::size_t count = reader.chain.redactions.count(); count > 0) {
+    report.notes.push_back(absl::StrFormat(
+        "Halos has redacted %d audit entries, and its erasures vouch for them", count));
+  }
+  RETURN_IF_ERROR(AddHalosExchanges(reader.exchanges, journal, report));
   return reader.chain;
 }
 

@@ -32,12 +32,19 @@ struct HalosFile {
   std::function<absl::StatusOr<std::string>()> text;
   JournalBuilder& journal;
   engine::LoadSink& sink;
+  // The check of an export reads Halo's own approvals back. An import leaves out those of Halos
+  // that would not count.
+  bool keeps_all_approvals = false;
   std::uint64_t copied = 0;
   std::uint64_t skipped = 0;
+  std::uint64_t void_approvals = 0;
 };
 
 // Marks the new store, so that no server starts on it with a faulty policy (CheckFirstPolicy).
 absl::Status DemandSoundPolicy(engine::LoadSink& sink);
+
+// Adds what the file has skipped and left out to the report.
+void ReportLossesOf(const HalosFile& file, const std::string& name, Report& report);
 
 // Halos skips a line that a crash has torn, and a record of another shape. Any other line that
 // cannot be read shows that a tool has rewritten the file, and then this fails.

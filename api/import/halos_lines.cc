@@ -11,10 +11,10 @@
 #include "api/import/halos_files.h"
 #include "api/import/live_state.h"
 #include "api/policy/rollouts/state.h"
-#include "engine/audit/audit_chain.h"
 #include "engine/base/bytes.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "projections/audit_redaction.h"
 #include "projections/devices/reports.h"
 #include "projections/people/credentials.h"
 #include "projections/people/sessions.h"
@@ -154,8 +154,7 @@ struct HalosRenderer {
 
   void TakeUnkeyed(const engine::Record& record) {
     if (record.stream == schemas::kAuditStream) {
-      std::string line(record.payload.view());
-      write("audit.jsonl", line.insert(line.size() - 2, engine::AuditHash(record.payload.view())));
+      write("audit.jsonl", projections::AuditLine(record.payload.view()));
     } else if (const auto kill = schemas::DecodeAs<schemas::Kill>(record.payload); kill.ok()) {
       WriteHeldKill();
       held_kill =

@@ -50,12 +50,21 @@ ServiceToken HalosServiceTokenIn(const JsonFields& line) {
 
 absl::Status ReadHalosRequests(HalosFile& file) {
   std::map<std::string, engine::RecordDraft> newest;
-  const auto take = [&newest](const JsonFields& line) {
+  std::map<std::string, std::uint64_t> void_approvals;
+  const auto take = [&](const JsonFields& line) {
     JsonObject review;
     for (const char* member : {"ticket", "target", "approvals"}) {
       if (line.Has(member)) {
         review[member] = line.Value(member);
       }
+    }
+    // In Halo such an approval is bound to the catalog's entry, which Halos has not recorded.
+    std::size_t dropped = 0;
+    if (!file.keeps_all_approvals && line.Text("kind") == "mcp-server" &&
+        line.Text("status") == "pending") {
+      const JsonArray* approvals = review["approvals"].if_array();
+      dropped = approvals == nullptr ? 0 : approvals->size();
+      review.erase("approvals");
     }
     const projections::AccessRequest request{
         .id = line.RequiredText("id"),
@@ -74,6 +83,7 @@ absl::Status ReadHalosRequests(HalosFile& file) {
         .review = review.empty() ? "" : CanonicalJson(review)};
     if (engine::Footprint unused; line.fault().empty()) {
       newest[request.id] = projections::Requests().Draft(request, unused);
+      void_approvals[request.id] = dropped;
     }
     return absl::OkStatus();
   };
@@ -82,6 +92,7 @@ absl::Status ReadHalosRequests(HalosFile& file) {
     newest.erase(id);
   }
   for (auto& [id, draft] : newest) {
+    file.void_approvals += void_approvals[id];
     RETURN_IF_ERROR(file.journal.Add(std::move(draft)));
   }
   return absl::OkStatus();

@@ -7,7 +7,8 @@
 
 namespace api::importing {
 
-// A key starts with the rollout's name. Only the approvals of its last key can still count.
+// A key starts with the rollout's name. Only the approvals of its last key could still count. Halo
+// derives other keys than Halos, so only an export has approvals that do.
 absl::Status ReadHalosApprovals(HalosFile& file) {
   std::map<std::string, JsonArray> newest;
   RETURN_IF_ERROR(file.ReadLines([&newest](const JsonFields& line) {
@@ -28,6 +29,11 @@ absl::Status ReadHalosApprovals(HalosFile& file) {
     return absl::OkStatus();
   }));
   for (const auto& [rollout, approvals] : newest) {
+    if (!file.keeps_all_approvals) {
+      file.void_approvals += approvals.size();
+      file.copied = 0;
+      continue;
+    }
     JsonObject body;
     body["approvals"] = approvals;
     RETURN_IF_ERROR(file.journal.AddDocument(schemas::kDocumentsStream,

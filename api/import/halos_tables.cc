@@ -176,9 +176,7 @@ absl::Status ReadHalosDatabase(engine::SqlTransaction& database, const HalosCont
     HalosFile file{{}, "", {}, journal, sink};
     RETURN_IF_ERROR(At(rows.name, ReadHalosRows(database, rows, file)));
     report.AddCount(rows.label, file.copied);
-    if (file.skipped > 0) {
-      report.skipped.emplace_back(rows.name, file.skipped);
-    }
+    ReportLossesOf(file, rows.name, report);
   }
   RETURN_IF_ERROR(journal.Flush());
   for (const auto& [name, what] : DispensableHalosRows()) {

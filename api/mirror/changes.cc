@@ -109,7 +109,7 @@ absl::StatusOr<std::string> AuditRowOf(const engine::Record& record) {
                                   {"request_id", TextOrNull(entry.what.request_id)},
                                   {"details", JsonObjectOf(entry.what.details)},
                                   {"prev", TextOrNull(entry.prev)},
-                                  {"hash", engine::AuditHash(record.payload.view())}});
+                                  {"hash", projections::AuditLink(record.payload.view())}});
 }
 
 class ChangeWriter {

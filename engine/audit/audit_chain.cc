@@ -154,11 +154,13 @@ absl::Status ReadHead(AuditReader& reader, AuditEntry& entry) {
   return absl::OkStatus();
 }
 
+bool HasHashDigits(const std::string& text, std::size_t digits) {
+  return text.size() == digits && std::strspn(text.c_str(), "0123456789abcdef") == digits;
+}
+
 absl::Status ReadPrevious(AuditReader& reader, AuditEntry& entry) {
   RETURN_IF_ERROR(ReadMember("prev", reader, entry.prev));
-  const std::size_t digits = entry.seq == Position{1} ? 0 : kHashDigits;
-  if (entry.prev.size() != digits ||
-      std::strspn(entry.prev.c_str(), "0123456789abcdef") != digits) {
+  if (!HasHashDigits(entry.prev, entry.seq == Position{1} ? 0 : kHashDigits)) {
     return Malformed("prev");
   }
   return absl::OkStatus();
@@ -194,8 +196,12 @@ absl::StatusOr<AuditEntry> DecodeAuditEntry(std::string_view payload) {
   RETURN_IF_ERROR(ReadOptional("ip", reader, entry.what.ip));
   RETURN_IF_ERROR(ReadOptional("requestId", reader, entry.what.request_id));
   RETURN_IF_ERROR(ReadDetails(reader, entry.what.details));
+  // An imported entry that Halos has redacted states the hash that it had before.
+  const bool is_redacted = reader.Skip(",\"redacted\":true");
   RETURN_IF_ERROR(ReadPrevious(reader, entry));
-  if (!reader.Skip(",\"hash\":\"\"}") || !reader.AtEnd()) {
+  std::string hash;
+  RETURN_IF_ERROR(ReadMember("hash", reader, hash));
+  if (!HasHashDigits(hash, is_redacted ? kHashDigits : 0) || !reader.Skip("}") || !reader.AtEnd()) {
     return Malformed("hash");
   }
   return entry;

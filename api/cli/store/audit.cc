@@ -23,6 +23,7 @@
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
 #include "projections/audit_cut.h"
+#include "projections/audit_redaction.h"
 
 namespace api::cli {
 namespace {
@@ -97,8 +98,8 @@ class ChainVerifier {
       return Broken(row, "prev is not the hash of the entry before");
     }
     RETURN_IF_ERROR(CheckCover(row, entry->what.details));
-    head_ = engine::AuditHash(row.payload.view());
-    ++total_;
+    head_ = projections::AuditLink(row.payload.view());
+    redactions_.Take(++total_, entry->what, row.payload.view());
     start_.Take(*entry);
     return absl::OkStatus();
   }
@@ -108,6 +109,7 @@ class ChainVerifier {
   std::uint64_t compacted() const { return compacted_; }
   const std::string& head() const { return head_; }
   const projections::AuditStart& start() const { return start_; }
+  const projections::AuditRedactions& redactions() const { return redactions_; }
 
  private:
   static absl::Status Broken(const Record& row, std::string_view what) {
@@ -161,6 +163,7 @@ class ChainVerifier {
   std::string head_;
   Position floor_ = Position::kBeforeFirst;
   projections::AuditStart start_;
+  projections::AuditRedactions redactions_;
 };
 
 struct VerifiedAudit {
@@ -171,6 +174,7 @@ struct VerifiedAudit {
   std::optional<projections::AuditCut> cut;
   std::uint64_t records = 0;
   std::uint64_t compacted = 0;
+  std::uint64_t redacted = 0;
 };
 
 // `heads` takes the entries too, unless it is null.
@@ -198,8 +202,10 @@ absl::StatusOr<VerifiedAudit> VerifyAuditOf(engine::Journal& journal, SignedChai
                                     .on_tails = std::bind_front(&ChainVerifier::TakeTails, &chain)};
   RETURN_IF_ERROR(journal.Scan(options, take, Deadline::Infinite()));
   RETURN_IF_ERROR(chain.start().Check());
+  RETURN_IF_ERROR(chain.redactions().Check());
   return VerifiedAudit{chain.total(),       chain.head(),    chain.start().first(),
-                       chain.start().cut(), chain.covered(), chain.compacted()};
+                       chain.start().cut(), chain.covered(), chain.compacted(),
+                       chain.redactions().count()};
 }
 
 absl::StatusOr<VerifiedAudit> VerifyStoredAudit(const AuditVerifyFlags& flags, SignedChain& heads) {
@@ -234,8 +240,11 @@ absl::StatusOr<VerifiedAudit> VerifyCopiedAudit(const AuditVerifyFlags& flags, S
     return absl::DataLossError(absl::StrFormat(
         "the copy starts at seq %d, not 1; give --partial if that is expected", chain.first()));
   }
-  return stored.value_or(VerifiedAudit{chain.last(), chain.head(), chain.first(),
+  RETURN_IF_ERROR(chain.redactions().Check());
+  VerifiedAudit verified = stored.value_or(VerifiedAudit{chain.last(), chain.head(), chain.first(),
                                        flags.partial ? std::nullopt : chain.start().cut()});
+  verified.redacted = chain.redactions().count();
+  return verified;
 }
 
 // Whoever can write to the store can append a cut, so only a signature makes it count.
@@ -248,7 +257,7 @@ absl::Status CheckSigned(const VerifiedAudit& chain, const SignedChain& heads) {
         "audit entry %d cuts the chain through seq %d, but no signed head covers it",
         chain.cut->seq, chain.cut->through));
   }
-  return absl::OkStatus();
+  return heads.CheckSignedRedactions();
 }
 
 std::string CutText(const projections::AuditCut& cut) {
@@ -297,9 +306,10 @@ absl::Status AuditVerify(const AuditVerifyFlags& flags, Format format, std::ostr
   RETURN_IF_ERROR(CheckExpected(flags, chain));
   if (format == Format::kJson) {
     out << absl::StrFormat(
-        "{\"verified\":true,\"total\":%d,\"records\":%d,\"compacted\":%d,\"head\":\"%s\"%s%s}\n",
+        "{\"verified\":true,\"total\":%d,\"records\":%d,\"compacted\":%d,\"head\":\"%s\"%s%s%s}\n",
         chain.total, chain.records, chain.compacted, chain.head,
         is_copy || chain.first > 1 ? absl::StrFormat(",\"first\":%d", chain.first) : "",
+        chain.redacted > 0 ? absl::StrFormat(",\"redacted\":%d", chain.redacted) : "",
         has_keys ? "," + SignedHeadJson(*heads.newest()) : "");
     return absl::OkStatus();
   }
@@ -307,6 +317,10 @@ absl::Status AuditVerify(const AuditVerifyFlags& flags, Format format, std::ostr
                          chain.head.empty() ? "none" : chain.head);
   if (chain.cut) {
     out << CutText(*chain.cut) << "\n";
+  }
+  if (chain.redacted > 0) {
+    out << absl::StrFormat("%d entries were redacted, and erasures of Halos vouch for them\n",
+                           chain.redacted);
   }
   if (chain.compacted > 0) {
     out << absl::StrFormat("the records of %d entries were compacted and cannot be compared\n",

@@ -122,7 +122,9 @@ std::string CanonicalLine(const JsonValue& entry) {
   for (const auto& [key, text] : details) {
     add(key == details.begin()->first ? R"(,"details":{)" : ",", key, *text);
   }
-  add(details.empty() ? "," : "},", "prev", ValueAt(entry, "prev"));
+  line += details.empty() ? "" : "}";
+  line += ValueAt(entry, "redacted") == JsonValue(true) ? R"(,"redacted":true)" : "";
+  add(",", "prev", ValueAt(entry, "prev"));
   add(",", "hash", ValueAt(entry, "hash"));
   return line + "}";
 }

@@ -52,13 +52,15 @@ absl::Status ReadForProof(const AuditProveFlags& flags, const EntryVisitor& visi
 }
 
 // Prints the entries from `seq` to the first signed head that covers it, one on each line. Prints
-// nothing if there is no such entry or head, or if the entries do not link.
+// nothing if there is no such entry or head, or if the entries do not link. If one of them is
+// redacted, the proof goes on to the erasure that vouches for it.
 absl::Status AuditProve(const AuditProveFlags& flags, Format /*format*/, std::ostream& out) {
   if (flags.seq == 0 || flags.seq > INT64_MAX) {
     return absl::InvalidArgumentError("SEQ must be the number of an entry, from 1");
   }
   SignedChain chain;
   std::string proof;
+  bool is_complete = false;
   const absl::Status read = ReadForProof(flags, [&](const ExportedEntry& entry) {
     if (entry.seq < flags.seq) {
       return absl::OkStatus();
@@ -67,9 +69,10 @@ absl::Status AuditProve(const AuditProveFlags& flags, Format /*format*/, std::os
       proof.append(entry.line).append("\n");
     }
     RETURN_IF_ERROR(chain.Take(entry));
-    return chain.newest() ? absl::CancelledError("the proof is complete") : absl::OkStatus();
+    is_complete = chain.newest() && chain.CheckSignedRedactions().ok();
+    return is_complete ? absl::CancelledError("the proof is complete") : absl::OkStatus();
   });
-  RETURN_IF_ERROR(chain.newest() ? absl::OkStatus() : read);
+  RETURN_IF_ERROR(is_complete ? absl::OkStatus() : read);
   if (chain.first() != flags.seq) {
     return absl::NotFoundError(absl::StrFormat("there is no audit entry %d", flags.seq));
   }
@@ -77,6 +80,7 @@ absl::Status AuditProve(const AuditProveFlags& flags, Format /*format*/, std::os
     return absl::FailedPreconditionError(
         absl::StrFormat("no signed head covers audit entry %d yet", flags.seq));
   }
+  RETURN_IF_ERROR(chain.CheckSignedRedactions());
   // A file gets the hashed bytes.
   proof = isatty(STDOUT_FILENO) == 1 ? PrintableJson(proof) : proof;
   return out << proof << std::flush ? absl::OkStatus()
@@ -97,6 +101,7 @@ absl::Status AuditCheck(const AuditCheckFlags& flags, Format format, std::ostrea
   if (!chain.newest()) {
     return absl::DataLossError("no signed head in the proof covers its first entry");
   }
+  RETURN_IF_ERROR(chain.CheckSignedRedactions());
   const SignedHead& head = *chain.newest();
   if (format == Format::kJson) {
     out << absl::StrFormat("{\"verified\":true,\"entry\":%s,%s}\n", PrintableJson(proven),

@@ -39,6 +39,7 @@ absl::Status SignedChain::TrustKeys(const std::vector<std::string>& paths) {
 }
 
 absl::Status SignedChain::Take(const ExportedEntry& entry) {
+  TakeRedactions(entry);
   if (first_ == 0) {
     first_ = entry.seq;
   } else if (entry.seq >= first_ && entry.seq <= last_) {
@@ -58,6 +59,29 @@ absl::Status SignedChain::Take(const ExportedEntry& entry) {
   RETURN_IF_ERROR(CheckCut(entry));
   const std::optional<SignedHead> head = SignedHead::In(entry);
   return head ? CheckHead(entry, *head) : absl::OkStatus();
+}
+
+// A repeat counts too, because a sink may have got the entry before it was redacted.
+void SignedChain::TakeRedactions(const ExportedEntry& entry) {
+  if (!redactions_.Take(entry.seq, entry.what, entry.is_redacted ? entry.line : std::string())) {
+    return;
+  }
+  const auto has_signed = std::bind_front(IsErasureSignedBy, entry.what);
+  if (keys_.empty() ? !entry.what.details.contains("sig")
+                    : std::ranges::none_of(keys_, has_signed)) {
+    unsigned_voucher_ = std::max(unsigned_voucher_, entry.seq);
+  }
+}
+
+absl::Status SignedChain::CheckSignedRedactions() const {
+  RETURN_IF_ERROR(redactions_.Check());
+  const bool is_before_signing =
+      newest_ && unsigned_voucher_ < signed_since_ && unsigned_voucher_ <= newest_->seq;
+  return GUARD("redaction.signed", unsigned_voucher_ == 0 || is_before_signing)
+             ? absl::OkStatus()
+             : BadEntry(unsigned_voucher_,
+                        "it vouches for redacted entries, but no given key has signed it, and no "
+                        "signed head shows that it is from before signing began");
 }
 
 // A copy still has the entries that a cut took from the store, so it shows a false cut.
@@ -101,6 +125,7 @@ absl::Status SignedChain::CheckHead(const ExportedEntry& entry, const SignedHead
   if (!GUARD("heads.match", HasHash(head.seq, head.head))) {
     return BadEntry(head.seq, "the chain up to here is not the one signed at " + head.time);
   }
+  signed_since_ = std::min(signed_since_, head.since);
   if (!newest_ || newest_->seq < head.seq) {
     newest_ = head;
   }

@@ -8,6 +8,7 @@
 
 #include "api/control/audit/export/signed_head.h"
 #include "projections/audit_cut.h"
+#include "projections/audit_redaction.h"
 
 namespace api::cli {
 
@@ -21,18 +22,23 @@ class SignedChain {
   absl::Status Take(const ExportedEntry& entry);
   // Checks the chain so far against the signed heads in another copy, which may have gaps.
   absl::Status CompareWithHeadsIn(const std::string& path);
+  // Checks that the chain so far vouches for its redacted entries. A signed head does not cover the
+  // bytes of those, so an erasure must be signed itself unless it is from before signing began.
+  absl::Status CheckSignedRedactions() const;
 
   // These are zero or empty until there is an entry.
   std::uint64_t first() const { return first_; }
   std::uint64_t last() const { return last_; }
   const std::string& head() const { return head_; }
   const projections::AuditStart& start() const { return start_; }
+  const projections::AuditRedactions& redactions() const { return redactions_; }
   // Returns the signed head that covers most of the entries, if one covers any.
   const std::optional<SignedHead>& newest() const { return newest_; }
 
  private:
   using Hash = std::array<char, 32>;
 
+  void TakeRedactions(const ExportedEntry& entry);
   absl::Status CheckHead(const ExportedEntry& entry, const SignedHead& head);
   absl::Status CheckCut(const ExportedEntry& entry);
   bool HasHash(std::uint64_t seq, const std::string& hash) const;
@@ -44,6 +50,9 @@ class SignedChain {
   std::uint64_t last_ = 0;
   std::string head_;
   projections::AuditStart start_;
+  projections::AuditRedactions redactions_;
+  std::uint64_t unsigned_voucher_ = 0;       // The seq of the newest one.
+  std::uint64_t signed_since_ = UINT64_MAX;  // The earliest `since` of any signed head.
   std::optional<SignedHead> newest_;
 };
 

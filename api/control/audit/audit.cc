@@ -8,6 +8,7 @@
 #include "api/control/audit/audit_page.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_message.h"
+#include "projections/audit_redaction.h"
 #include "schemas/streams.h"
 
 namespace api {
@@ -19,7 +20,7 @@ Response ShowPage(const AuditPage& page) {
   json.BeginObject();
   json.Key("entries").BeginArray();
   for (const engine::Payload& entry : page.entries) {
-    json.Raw(WithHash(entry.view()));
+    json.Raw(projections::AuditLine(entry.view()));
   }
   json.EndArray();
   json.Key("next").Uint(page.next);

@@ -28,13 +28,23 @@ absl::Status DamageAt(std::uint64_t seq, std::string_view what) {
 }
 
 bool IsChainedTo(const engine::Record& row, const std::string& hash) {
-  return row.payload.view().ends_with(R"("prev":")" + hash + R"(","hash":""})");
+  const std::string_view payload = row.payload.view();
+  return payload.substr(0, payload.rfind(R"(,"hash":")")).ends_with(R"("prev":")" + hash + '"');
+}
+
+// No link proves the bytes of a redacted entry, so they must be those that the replay accepted.
+bool IsUnknownRedaction(const engine::Record& row, const engine::StreamView& audit) {
+  const std::string_view payload = row.payload.view();
+  return projections::IsRedacted(payload) && audit.rebuilding == engine::Rebuilding::kNo &&
+         !static_cast<const projections::AuditTrail&>(*audit.image)
+              .index()
+              .HasHash(engine::Raw(row.position), engine::AuditHash(payload));
 }
 
 // Checks one page from `first` on, and returns where the next one begins; zero after `last`. Pages
 // overlap and are only compared with themselves, so a failover between two is no false alarm.
-absl::StatusOr<std::uint64_t> RecheckPage(engine::Journal& journal, std::uint64_t first,
-                                          std::uint64_t last) {
+absl::StatusOr<std::uint64_t> RecheckPage(engine::Journal& journal, const engine::StreamView& audit,
+                                          std::uint64_t first, std::uint64_t last) {
   const auto deadline = engine::Deadline::After(kRecheckTimeout);
   // The rows come unchecked, because the first bad entry is named by the audit's own chain.
   const auto read = [&](std::uint64_t from, int count) {
@@ -56,10 +66,11 @@ absl::StatusOr<std::uint64_t> RecheckPage(engine::Journal& journal, std::uint64_
     if (engine::Raw(row.position) != seq) {
       return DamageAt(seq, "the entry is missing");
     }
-    if (!engine::VerifyChecksum(row).ok()) {
+    if (!engine::VerifyChecksum(row).ok() ||
+        GUARD_AGAINST("redaction.recheck", IsUnknownRedaction(row, audit))) {
       return DamageAt(seq, "the entry has changed since it was verified");
     }
-    if (i > 0 && !IsChainedTo(row, engine::AuditHash((*rows)[i - 1].payload.view()))) {
+    if (i > 0 && !IsChainedTo(row, projections::AuditLink((*rows)[i - 1].payload.view()))) {
       return DamageAt(seq - 1, "its hash is not what the next entry names");
     }
   }
@@ -112,7 +123,7 @@ bool AuditMonitor::Step() {
     }
     kept = std::max(kept, engine::Raw(floor->position));
   }
-  const auto next = RecheckPage(store_.journal(), std::max(first, kept), last);
+  const auto next = RecheckPage(store_.journal(), audit, std::max(first, kept), last);
   if (absl::IsDataLoss(next.status()) && audit.health.ok()) {
     // A replica that lags may not have folded the cut that took those rows.
     const auto floor = ReadAuditFloor(store_.journal(), engine::Deadline::After(kRecheckTimeout));

@@ -104,7 +104,12 @@ class ChainReader {
     if (!entry.ok() || entry->seq != row.position) {
       return Bad(seq, "the stored bytes are not this entry");
     }
-    hashes_[seq] = engine::AuditHash(row.payload.view());
+    const std::string_view payload = row.payload.view();
+    if (projections::IsRedacted(payload) &&
+        !GUARD("redaction.page", trail_.index().HasHash(seq, engine::AuditHash(payload)))) {
+      return Bad(seq, "the entry has changed since it was verified");
+    }
+    hashes_[seq] = projections::AuditLink(payload);
     prevs_[seq] = entry->prev;
     if (seq + 1 == oldest_) {
       // The first one in memory was verified; it names its predecessor.
@@ -334,15 +339,6 @@ absl::Status ReadAuditPoint(const Request& request, std::string_view name,
 }
 
 }  // namespace
-
-// A stored entry ends in `"hash":""}`, the form that was hashed; an answer shows the hash.
-std::string WithHash(std::string_view payload) {
-  constexpr std::string_view kEnd = "\"}";
-  std::string entry(payload.substr(0, payload.size() - kEnd.size()));
-  entry += engine::AuditHash(payload);
-  entry += kEnd;
-  return entry;
-}
 
 absl::StatusOr<AuditQuery> ParseAuditQuery(const Request& request) {
   AuditQuery query;

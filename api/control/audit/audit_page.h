@@ -53,7 +53,4 @@ struct AuditPage {
 absl::StatusOr<AuditPage> ReadAuditPage(const AuditQuery& query, const engine::StreamView& audit,
                                         engine::Journal& journal, engine::Deadline deadline);
 
-// Returns a stored entry as answers show it, with its hash filled in.
-std::string WithHash(std::string_view payload);
-
 }  // namespace api

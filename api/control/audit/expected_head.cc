@@ -8,7 +8,9 @@
 
 #include "engine/audit/audit_chain.h"
 #include "engine/backend/reader.h"
+#include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "projections/audit_redaction.h"
 #include "schemas/streams.h"
 
 namespace api {
@@ -16,26 +18,45 @@ namespace {
 
 constexpr std::uint64_t kEntriesAtOnce = 512;
 
-// Whether one of the entries from `first` to `last` has the hash. A page may be shorter than asked.
+bool ListsRedactions(std::string_view payload) {
+  if (payload.find(projections::kRedactedDetail) == std::string_view::npos) {
+    return false;
+  }
+  auto entry = engine::DecodeAuditEntry(payload);
+  return entry.ok() && entry->what.action == projections::kEraseAction &&
+         !entry->what.details[projections::kRedactedDetail].empty();
+}
+
+// These are seqs, or zero as long as there is no such entry.
+struct HeadSearch {
+  std::uint64_t found = 0;
+  std::uint64_t newest_voucher = 0;
+};
+
+// Looks for the hash in the entries from `first` to `last`. A page may be shorter than asked.
 // The rows are unchecked: an equal hash proves itself, and a damaged entry must not keep the server
 // from starting, or it would stop kills.
-absl::StatusOr<bool> IsAmong(engine::Journal& journal, engine::StreamId audit, std::uint64_t first,
-                             std::uint64_t last, std::string_view hash, engine::Deadline deadline) {
+absl::Status SearchForHead(engine::Journal& journal, engine::StreamId audit, std::uint64_t first,
+                           std::uint64_t last, std::string_view hash, engine::Deadline deadline,
+                           HeadSearch& search) {
   while (first <= last) {
     ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,
                      engine::ReadUncheckedRows(journal, audit, engine::Position{first},
                                                static_cast<int>(last - first + 1), deadline));
     if (rows.empty()) {
-      return false;
+      break;
     }
     for (const engine::Record& row : rows) {
       if (engine::AuditHash(row.payload.view()) == hash) {
-        return true;
+        search.found = Raw(row.position);
+      }
+      if (ListsRedactions(row.payload.view())) {
+        search.newest_voucher = std::max(search.newest_voucher, Raw(row.position));
       }
     }
     first = Raw(rows.back().position) + 1;
   }
-  return false;
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -48,12 +69,19 @@ absl::Status FindAuditEntry(engine::Journal& journal, engine::StreamId audit, st
   const std::uint64_t total = last;
   const std::uint64_t oldest =
       std::max<std::uint64_t>(tail == tails.end() ? 0 : Raw(tail->floor.position), 1);
+  HeadSearch search;
   while (last >= oldest) {
     const std::uint64_t first =
         last - oldest >= kEntriesAtOnce ? last - kEntriesAtOnce + 1 : oldest;
-    ASSIGN_OR_RETURN(const bool found, IsAmong(journal, audit, first, last, hash, deadline));
-    if (found) {
-      return absl::OkStatus();
+    RETURN_IF_ERROR(SearchForHead(journal, audit, first, last, hash, deadline, search));
+    if (search.found > 0) {
+      // Whoever can append such an entry can edit the entries before the expected one.
+      return GUARD("redaction.expected-head", search.newest_voucher <= search.found)
+                 ? absl::OkStatus()
+                 : absl::FailedPreconditionError(absl::StrFormat(
+                       "audit entry %d has the hash that was expected, but entry %d has redacted "
+                       "earlier entries since; if Halos did that, expect a later hash",
+                       search.found, search.newest_voucher));
     }
     last = first - 1;
   }

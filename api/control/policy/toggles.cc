@@ -10,6 +10,7 @@
 #include "api/policy/group_order.h"
 #include "api/policy/views.h"
 #include "engine/base/status_macros.h"
+#include "projections/audit_redaction.h"
 #include "projections/kill_list.h"
 
 namespace api {
@@ -123,7 +124,7 @@ absl::Status WriteHistory(Store& store, const std::string& name,
   }
   json.BeginArray();
   for (const auto& [seq, payload] : entries) {
-    json.Raw(WithHash(payload.view()));
+    json.Raw(projections::AuditLine(payload.view()));
   }
   json.EndArray();
   return absl::OkStatus();

@@ -86,6 +86,9 @@ void WriteAccessRequest(const projections::AccessRequest& request, JsonWriter& j
   WriteIfSet("note", request.note, json);
   const JsonValue review = ReviewOf(request);
   WriteIfSet("ticket", TextAt(review, "ticket"), json);
+  if (const JsonValue& target = ValueAt(review, "target"); target.is_object()) {
+    json.Key("target").Value(target);
+  }
   if (auto approvals = governance::ApprovalsIn(review); !approvals.empty()) {
     // A key is a hash of a catalog entry, whose headers may be secret.
     for (governance::Approval& approval : approvals) {

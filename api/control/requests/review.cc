@@ -58,10 +58,14 @@ policy::ChangeTarget TargetOfRequest(const policy::Policy& org,
   return target;
 }
 
+bool KeyCoversAnEdit(const projections::AccessRequest& request) {
+  return request.kind == "mcp-server";
+}
+
 // The key covers the edit that the approval leads to, such as the catalog's entry and the profile.
 std::string KeyOfRequest(const policy::Policy& org, const projections::AccessRequest& request) {
   std::string change = request.id;
-  if (request.kind == "mcp-server") {
+  if (KeyCoversAnEdit(request)) {
     const auto edit = GrantingEdit(org, request);
     change += edit.ok() ? "/" + edit->name + "/" + CanonicalJson(edit->value) : "/";
   }
@@ -110,6 +114,10 @@ governance::Ballot RequestReviewer::BallotOf(const projections::AccessRequest& r
   ballot.requester = request.user;
   ballot.ticket = TextAt(review, "ticket");
   ballot.approvals = governance::ApprovalsIn(review);
+  // Halos records no keys. Where the key is only the request's id, it is that of every approval.
+  for (governance::Approval& approval : ballot.approvals) {
+    approval.key = KeyCoversAnEdit(request) ? approval.key : ballot.key;
+  }
   return ballot;
 }
 

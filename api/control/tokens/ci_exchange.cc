@@ -3,6 +3,7 @@
 #include "api/common/quoting.h"
 #include "api/control/shared/issuer_access.h"
 #include "api/control/tokens/credential_groups.h"
+#include "api/control/tokens/halos_exchanges.h"
 #include "api/control/tokens/routes.h"
 #include "api/control/tokens/workload_rules.h"
 #include "api/dispatch/commit.h"
@@ -17,8 +18,6 @@
 
 namespace api {
 namespace {
-
-constexpr double kIssuerSkewSeconds = 300;
 
 // A token that names a trusted issuer. Its signature is not checked yet.
 struct CiToken {
@@ -126,6 +125,12 @@ class CiExchange {
     if (!used && !GUARD("exchange.reuse", token_.issuer->allows_reuse)) {
       return Deny("subject token already exchanged (replay)");
     }
+    ASSIGN_OR_RETURN(const bool is_from_before,
+                     HalosMayHaveExchanged(context.view, token_.issuer->url,
+                                           TextIn(token_.claims(), "jti"), token_.Seconds("iat")));
+    if (GUARD_AGAINST("exchange.at-halos", is_from_before && !token_.issuer->allows_reuse)) {
+      return Deny("subject token may have been exchanged at Halos (replay); get a new one");
+    }
     credential_.Begin(StoreSeconds(context),
                       match_->rule->max_ttl_seconds.value_or(kDefaultCredentialSeconds));
     credential_.auth_time = credential_.issued_at;
@@ -148,7 +153,7 @@ class CiExchange {
   }
 
   engine::AuditDraft GrantEntry() const {
-    engine::AuditDraft entry = AuditDraftOf(call_, "workload.token.exchange", credential_.rule,
+    engine::AuditDraft entry = AuditDraftOf(call_, kCiExchangeAction, credential_.rule,
                                             {{"issuer", token_.issuer->name},
                                              {"rule", credential_.rule},
                                              {"ciSubject", TextIn(token_.claims(), "sub")},

@@ -353,6 +353,7 @@ components:
         ip: {type: string}
         requestId: {type: string}
         details: {type: object, additionalProperties: {type: string}}
+        redacted: {type: boolean, description: Halos has edited this entry to erase a person.}
         prev: {type: string}
         hash: {type: string}
     StreamList:

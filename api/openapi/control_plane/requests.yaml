@@ -213,6 +213,12 @@ components:
         prURL: {type: string}
         note: {type: string}
         ticket: {type: string}
+        target:
+          type: object
+          description: The requester's ring and units at the time of the request.
+          properties:
+            rings: {$ref: '#/components/schemas/Texts'}
+            units: {$ref: '#/components/schemas/Texts'}
         approvals: {type: array, items: {$ref: '#/components/schemas/Approval'}}
         quorum: {$ref: '#/components/schemas/Quorum'}
     RequestDecision:

@@ -133,7 +133,9 @@ absl::Status RetentionSweep::RemoveCutRows(const projections::AuditCut& cut, eng
 // It reads and checks every entry that is to go, because a cut must not hide damage.
 //
 // An entry that is dated well before an earlier one has an unknown age, until a later entry is old
-// too. The cut never ends just before such an entry, or the next sweep could not recognize it.
+// too. The cut never ends just before such an entry, or the next sweep could not recognize it. Nor
+// does it end with a redacted entry, whose former hash the replicas do not keep to check the cut
+// by.
 absl::StatusOr<projections::AuditCut> RetentionSweep::PlanCut(const engine::View& audit,
                                                               std::uint64_t most,
                                                               engine::Timestamp cutoff,
@@ -142,6 +144,7 @@ absl::StatusOr<projections::AuditCut> RetentionSweep::PlanCut(const engine::View
   projections::AuditCut cut{.cutoff = {INT64_MIN}};
   projections::AuditCut read = cut;
   bool is_backdated = false;
+  bool is_redacted = false;
   for (int limit = 1; go_on(); limit = kRowsAtOnce) {
     ASSIGN_OR_RETURN(const auto entries, ReadChainAfter({read.through, read.through_hash}, limit,
                                                         audit, store_.journal()));
@@ -151,7 +154,9 @@ absl::StatusOr<projections::AuditCut> RetentionSweep::PlanCut(const engine::View
     for (const ExportedEntry& entry : entries) {
       const bool follows_backdated = std::exchange(
           is_backdated, entry.time.micros + engine::kClockTolerance.count() < read.cutoff.micros);
-      if (GUARD("retention.backdated-entry", !is_backdated && !follows_backdated)) {
+      const bool follows_redacted = std::exchange(is_redacted, entry.is_redacted);
+      if (GUARD("retention.backdated-entry", !is_backdated && !follows_backdated) &&
+          !follows_redacted) {
         cut = read;
       }
       if (!GUARD("retention.audit-age", entry.time <= cutoff) || entry.seq > most) {

@@ -6,6 +6,7 @@
 #include "api/import/lines.h"
 #include "engine/base/bytes.h"
 #include "tests/control_plane/import/fixture.h"
+#include "tests/control_plane/import/redacted_chain.h"
 #include "tests/support/session.h"
 
 namespace plane {
@@ -91,8 +92,8 @@ TEST_P(HalosDatabaseTest, TheRowsGiveTheSameStateAsTheFiles) {
     EXPECT_EQ(api::ParseJson(of_rows.substr(2)).value.value().at(member),
               api::ParseJson(of_files.substr(2)).value.value().at(member));
   }
-  EXPECT_THAT(of_rows, AllOf(HasSubstr("docs/rollout-approvals"), HasSubstr("rows of halo_kv"),
-                             HasSubstr("rows of halo_docs/verdict")));
+  EXPECT_THAT(of_rows, AllOf(HasSubstr("approvals in halo_journal/approvals"),
+                             HasSubstr("rows of halo_kv"), HasSubstr("rows of halo_docs/verdict")));
   EXPECT_THAT(ImportTables(), AllOf(StartsWith("1 "), HasSubstr("not empty")));
   Write("policy/faulty.yaml", "{apiVersion: halos.dev/v1, kind: Ring, name: faulty}");
   EXPECT_THAT([this] { Start(); },
@@ -103,6 +104,18 @@ TEST_P(HalosDatabaseTest, TheRowsGiveTheSameStateAsTheFiles) {
               AllOf(HasSubstr("exp-a"), Not(HasSubstr("exp-b"))));
   EXPECT_EQ(a().Get("/api/v1/fleet/ring", Bearer("example-device-token")).At("/subject"), kAlice);
   ExpectVerified();
+}
+
+TEST_P(HalosDatabaseToFilesTest, ARedactedRowCountsOnlyAsItWasVouchedFor) {
+  RedactedChain chain;
+  chain.Add({.actor = "Ann", .action = "login"});
+  chain.Vouch(chain.Redact(1, "Ann", "erased-1"));
+  Write("source/audit.jsonl", chain.Text());
+  FillFromFiles();
+  EXPECT_THAT(ImportTables({"--dry-run"}), AllOf(StartsWith("0 "), HasSubstr("redacted 1 audit")));
+  Run("update halo_audit set entry = convert_to(replace(convert_from(entry, 'UTF8'), 'login', "
+      "'logout'), 'UTF8')");
+  EXPECT_THAT(ImportTables(), HasSubstr("entry 1 is marked as redacted"));
 }
 
 TEST_P(HalosDatabaseToFilesTest, WhatCannotBeImportedIsNamed) {

@@ -184,7 +184,7 @@ TEST_P(ImportToFilesTest, WhatCannotBeImportedIsNamed) {
       {"shadow/pairs.jsonl.gz", "", "x", "cannot import shadow/pairs.jsonl.gz"},
       {"halo.db", "", "x", "both a Halo store and Halos'"},
       {"audit-00000000000000000001.jsonl", "{", "", "source audit chain does not verify"},
-      {"audit.jsonl", R"("prev")", R"("redacted":true,"prev")", "entry 2 is redacted"},
+      {"audit.jsonl", R"("prev")", R"("redacted":true,"prev")", "entry 2 is marked as redacted"},
       {"budgets.json", ":1,", ":2,", "budgets.json: version 2 not supported"},
       {"budgets.json", "2.5", "-1", "is out of range"},
       {"rollouts/codex-2.json", R"("enter")", R"("halt")", "history hash chain does not verify"},

@@ -39,8 +39,10 @@ std::vector<ExportedEntry> SoundEntries(AuditCursor cursor, const std::vector<en
       break;
     }
     const bool links = entry->seq == cursor.seq + 1 && entry->prev == cursor.hash;
-    const bool is_unchanged = index.Has(entry->seq) ? index.HasHash(entry->seq, entry->hash)
-                                                    : engine::VerifyChecksum(row).ok();
+    const std::string of_bytes = entry->is_redacted ? engine::AuditHash(entry->line) : entry->hash;
+    const bool is_unchanged = index.Has(entry->seq) || entry->is_redacted
+                                  ? index.HasHash(entry->seq, of_bytes)
+                                  : engine::VerifyChecksum(row).ok();
     if (!GUARD("export.links", links) || !GUARD("export.unchanged", is_unchanged)) {
       break;
     }

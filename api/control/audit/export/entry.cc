@@ -6,6 +6,7 @@
 #include "engine/audit/audit_text.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
+#include "projections/audit_redaction.h"
 
 namespace api {
 namespace {
@@ -93,19 +94,20 @@ std::string OcsfEventOf(const ExportedEntry& entry, bool is_earlier) {
 
 absl::StatusOr<ExportedEntry> ExportedEntry::FromPayload(std::string_view payload) {
   ASSIGN_OR_RETURN(engine::AuditEntry stored, engine::DecodeAuditEntry(payload));
-  ExportedEntry entry{.seq = Raw(stored.seq),
-                      .time = stored.time,
-                      .what = std::move(stored.what),
-                      .prev = std::move(stored.prev),
-                      .hash = engine::AuditHash(payload),
-                      .line = std::string(payload)};
-  entry.line.insert(payload.size() - kBytesAfterHash, entry.hash);
-  return entry;
+  return ExportedEntry{.seq = Raw(stored.seq),
+                       .time = stored.time,
+                       .what = std::move(stored.what),
+                       .prev = std::move(stored.prev),
+                       .hash = projections::AuditLink(payload),
+                       .is_redacted = projections::IsRedacted(payload),
+                       .line = projections::AuditLine(payload)};
 }
 
 absl::StatusOr<ExportedEntry> ExportedEntry::FromLine(std::string_view line) {
   std::string payload(line);
-  if (payload.size() > kEntryHashDigits + kBytesAfterHash) {
+  // Quotes in texts are escaped, so only the entry's own member can be spelled like this.
+  const bool is_redacted = line.find(R"(,"redacted":true,"prev":")") != std::string_view::npos;
+  if (!is_redacted && payload.size() > kEntryHashDigits + kBytesAfterHash) {
     payload.erase(payload.size() - kEntryHashDigits - kBytesAfterHash, kEntryHashDigits);
   }
   ASSIGN_OR_RETURN(ExportedEntry entry, FromPayload(payload));

@@ -23,8 +23,9 @@ struct ExportedEntry {
   engine::Timestamp time;
   engine::AuditDraft what;
   std::string prev;
-  std::string hash;
-  std::string line;  // The native format: the stored bytes with the hash filled in.
+  std::string hash;          // That of a redacted entry is the one that it had before.
+  bool is_redacted = false;  // Then `line` is exactly the stored bytes.
+  std::string line;          // The native format: the stored bytes with the hash filled in.
 };
 
 }  // namespace api

@@ -9,6 +9,7 @@
 #include "engine/base/sha256.h"
 #include "engine/base/status_macros.h"
 #include "projections/audit_cut.h"
+#include "projections/audit_redaction.h"
 
 namespace api {
 namespace {
@@ -16,6 +17,12 @@ namespace {
 std::string CheckpointText(const SignedHead& head) {
   return absl::StrFormat("halos.audit.checkpoint.v3\n%s\n%d\n%d\n%s\n%s", head.log, head.since,
                          head.seq, head.head, head.time);
+}
+
+std::string ErasureText(const std::string& log, const std::string& since,
+                        std::map<std::string, std::string> details) {
+  return absl::StrFormat("halos.audit.erase.v3\n%s\n%s\n%s\n%s", log, since, details["subject"],
+                         details[projections::kRedactedDetail]);
 }
 
 // Returns zero for anything but a number.
@@ -66,19 +73,24 @@ absl::StatusOr<engine::AuditDraft> SignedHead::SignWith(const Ed25519Key& key) c
 absl::Status SignedHead::SignRemoval(const Ed25519Key& key, engine::Timestamp at,
                                      engine::AuditDraft& entry) const {
   auto& details = entry.details;
-  // An erasure's last line lists the entries that it redacts, and Halo redacts none.
   const std::string text =
       entry.action == projections::kAuditCutAction
           ? absl::StrFormat("halos.audit.retention.v3\n%s\n%d\n%s\n%s\n%s\n%s", log, since,
                             details["through"], details["throughHash"], details["cutoff"],
                             engine::FormatTimestamp(at))
-          : absl::StrFormat("halos.audit.erase.v3\n%s\n%d\n%s\n", log, since, details["subject"]);
+          : ErasureText(log, std::to_string(since), details);
   return AddSignature(*this, key, text, entry);
 }
 
 bool SignedHead::IsSignedBy(const Ed25519Key& key) const {
   const std::string bytes = DecodeBase64(signature).value_or("");
   return GUARD("heads.signature", key.Verifies(CheckpointText(*this), bytes));
+}
+
+bool IsErasureSignedBy(const engine::AuditDraft& erasure, const Ed25519Key& key) {
+  auto details = erasure.details;
+  return key.Verifies(ErasureText(details["log"], details["since"], details),
+                      DecodeBase64(details["sig"]).value_or(""));
 }
 
 std::string SigningKeyId(const Ed25519Key& key) {

@@ -33,6 +33,9 @@ struct SignedHead {
   std::string signature = {};  // In base64.
 };
 
+// Whether the key has signed this erasure, with its list of redacted entries.
+bool IsErasureSignedBy(const engine::AuditDraft& erasure, const Ed25519Key& key);
+
 // Returns `sha256:` and the hash of the public key in DER.
 std::string SigningKeyId(const Ed25519Key& key);
 
