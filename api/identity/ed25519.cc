@@ -50,6 +50,15 @@ absl::StatusOr<VerifyingKey> VerifyingKey::FromPublicPem(std::string_view pem) {
   return read;
 }
 
+absl::StatusOr<SigningKey> SigningKey::FromPrivatePem(std::string_view pem) {
+  SigningKey read(pem, /*is_private=*/true);
+  if (!read.IsEd25519() && !IsP256Key(read.key())) {
+    return absl::InvalidArgumentError(
+        "must hold an unencrypted Ed25519 private key in PEM (PKCS#8), or a P-256 one");
+  }
+  return read;
+}
+
 absl::StatusOr<Ed25519Key> Ed25519Key::FromPrivatePem(std::string_view pem) {
   Ed25519Key read(pem, /*is_private=*/true);
   if (!read.IsEd25519()) {
@@ -87,16 +96,18 @@ std::string Ed25519Key::PublicBytes() const {
   return bytes;
 }
 
-absl::StatusOr<std::string> Ed25519Key::Sign(std::string_view message) const {
+absl::StatusOr<std::string> SigningKey::Sign(std::string_view message) const {
   const EdContext context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
-  std::size_t size = 64;
+  const EVP_MD* digest = IsEd25519() ? nullptr : EVP_sha256();
+  auto size = static_cast<std::size_t>(EVP_PKEY_get_size(key()));
   std::string signature(size, '\0');
-  if (EVP_DigestSignInit(context.get(), nullptr, nullptr, nullptr, key()) != 1 ||
+  if (EVP_DigestSignInit(context.get(), nullptr, digest, nullptr, key()) != 1 ||
       EVP_DigestSign(context.get(), reinterpret_cast<unsigned char*>(signature.data()), &size,
                      OctetsOf(message), message.size()) != 1) {
     ERR_clear_error();
     return absl::InternalError("sign failed");
   }
+  signature.resize(size);  // The length of DER varies.
   return signature;
 }
 

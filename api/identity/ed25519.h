@@ -1,4 +1,4 @@
-// Ed25519 keys and signatures (RFC 8032), and the verification of ECDSA P-256, by OpenSSL.
+// Keys and signatures of Ed25519 (RFC 8032) and of ECDSA P-256, by OpenSSL.
 
 #pragma once
 
@@ -20,20 +20,33 @@ class VerifyingKey {
   // Returns `ed25519` or `ecdsa-p256-sha256`. The signatures of the second are in DER.
   std::string Algorithm() const;
   std::string PublicPem() const;
+  bool IsEd25519() const;
   bool Verifies(std::string_view message, std::string_view signature) const;
 
  protected:
   // The key is null if `pem` holds none.
   VerifyingKey(std::string_view pem, bool is_private);
-  bool IsEd25519() const;
   EVP_PKEY* key() const { return key_.get(); }
 
  private:
   std::shared_ptr<EVP_PKEY> key_;
 };
 
-// Immutable, so thread-safe; never blocks.
-class Ed25519Key : public VerifyingKey {
+// A private key of either algorithm. Immutable, so thread-safe; never blocks.
+class SigningKey : public VerifyingKey {
+ public:
+  // Fails with kInvalidArgument for anything else, an encrypted key included.
+  static absl::StatusOr<SigningKey> FromPrivatePem(std::string_view pem);
+
+  // Fails with kInternal, as for a key that is only public.
+  absl::StatusOr<std::string> Sign(std::string_view message) const;
+
+ protected:
+  SigningKey(std::string_view pem, bool is_private) : VerifyingKey(pem, is_private) {}
+};
+
+// Its signatures have 64 bytes. Immutable, so thread-safe; never blocks.
+class Ed25519Key : public SigningKey {
  public:
   // These fail with kInvalidArgument for anything else, an encrypted key included.
   static absl::StatusOr<Ed25519Key> FromPrivatePem(std::string_view pem);
@@ -41,11 +54,9 @@ class Ed25519Key : public VerifyingKey {
 
   // Returns the 32 bytes of the public key.
   std::string PublicBytes() const;
-  // Returns 64 bytes. Fails with kInternal, as for a key that is only public.
-  absl::StatusOr<std::string> Sign(std::string_view message) const;
 
  private:
-  Ed25519Key(std::string_view pem, bool is_private) : VerifyingKey(pem, is_private) {}
+  Ed25519Key(std::string_view pem, bool is_private) : SigningKey(pem, is_private) {}
 };
 
 }  // namespace api

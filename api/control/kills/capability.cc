@@ -7,7 +7,7 @@ namespace api {
 
 std::vector<Flag> KillsCapability::Flags() {
   return {{{"killswitch-key-file", "", "halo.killswitch_key_file", "FILE",
-            "the Ed25519 key that signs the kill list (PEM)"},
+            "the Ed25519 or P-256 key that signs the kill list (PEM)"},
            KeyFileTo(kill_key)}};
 }
 

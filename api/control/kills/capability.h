@@ -12,7 +12,7 @@
 namespace api {
 
 struct KillsCapability {
-  std::optional<Ed25519Key> kill_key;
+  std::optional<SigningKey> kill_key;
 
   std::vector<Flag> Flags();
 };

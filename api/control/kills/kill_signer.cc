@@ -60,8 +60,11 @@ absl::StatusOr<SignedKillListPtr> KillSigner::Sign(const ProvenView& view) {
   }
   const std::string payload = KillPayload(*list, issued.at);
   ASSIGN_OR_RETURN(const std::string signature, key_.Sign(kSignedPrefix + payload));
-  std::string envelope = absl::StrFormat(R"({"payload":"%s","signature":"%s"})",
-                                         EncodeBase64(payload), EncodeBase64(signature));
+  // Clients take a list without `alg` to be signed with Ed25519.
+  const std::string algorithm =
+      key_.IsEd25519() ? "" : absl::StrFormat(R"(,"alg":"%s")", key_.Algorithm());
+  std::string envelope = absl::StrFormat(R"({"payload":"%s","signature":"%s"%s})",
+                                         EncodeBase64(payload), EncodeBase64(signature), algorithm);
   // Only a server without the key can have made so many kills.
   if (envelope.size() > kMaxEnvelopeBytes) {
     return absl::InternalError(

@@ -17,14 +17,14 @@ inline constexpr std::size_t kMaxKills = 10'000;
 struct SignedKillList {
   engine::Digest digest;  // Of the stream `killswitch`.
   engine::Stamp issued;
-  std::string envelope;  // {"payload":"...","signature":"..."}
+  std::string envelope;  // {"payload":"...","signature":"..."}, and `alg` for a P-256 key
 };
 using SignedKillListPtr = std::shared_ptr<const SignedKillList>;
 
 // Thread-safe; never blocks.
 class KillSigner {
  public:
-  explicit KillSigner(Ed25519Key key) : key_(std::move(key)) {}
+  explicit KillSigner(SigningKey key) : key_(std::move(key)) {}
 
   // Returns the list of `view`, or that of a later catch-up. All readers of one catch-up share one
   // signature, and each new list has a later time than the one before.
@@ -34,7 +34,7 @@ class KillSigner {
   absl::StatusOr<SignedKillListPtr> Sign(const ProvenView& view);
 
  private:
-  const Ed25519Key key_;
+  const SigningKey key_;
   engine::Mutex mutex_;
   SignedKillListPtr last_ ABSL_GUARDED_BY(mutex_);
 };

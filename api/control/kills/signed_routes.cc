@@ -32,7 +32,7 @@ Response RefuseSignedList(const Request& request, const absl::Status& why) {
 }  // namespace
 
 void AddSignedKillRoutes(Host& host, const SharedParts& shared) {
-  const std::optional<Ed25519Key>& key = shared.kill_key;
+  const std::optional<SigningKey>& key = shared.kill_key;
   if (!key) {
     const Immediate absent{
         [](const Call&) { return ControlError(404, "killswitch not configured"); }};

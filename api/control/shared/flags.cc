@@ -1,19 +1,12 @@
 #include "api/control/shared/flags.h"
 
+#include "api/common/faults.h"
 #include "api/common/text_file.h"
 #include "api/common/typed_token.h"
 #include "api/identity/secrets.h"
 #include "engine/base/status_message.h"
 
 namespace api {
-
-Flag::Setter KeyFileTo(std::optional<Ed25519Key>& out) {
-  return [&out](const std::string& path) -> absl::Status {
-    ASSIGN_OR_RETURN(const std::string pem, ReadSecretFile(path));
-    ASSIGN_OR_RETURN(out, Ed25519Key::FromPrivatePem(pem));
-    return absl::OkStatus();
-  };
-}
 
 std::vector<Flag> GatewayCapability::Flags() {
   const auto token_for = [this](const char* scope) {
@@ -59,8 +52,8 @@ std::vector<Flag> PortalCapability::Flags() {
   const auto load = [this](const std::string& path) {
     absl::StatusOr<Portal> loaded = LoadPortal(path);
     if (!loaded.ok()) {
-      return absl::FailedPreconditionError("--portal-config: " +
-                                           engine::MessageOf(loaded.status()));
+      return absl::FailedPreconditionError(
+          BeforeEachLine("--portal-config: ", engine::MessageOf(loaded.status())));
     }
     portal = *std::move(loaded);
     return absl::OkStatus();

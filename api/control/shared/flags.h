@@ -2,6 +2,7 @@
 
 #pragma once
 
+#include "api/common/text_file.h"
 #include "api/control/shared/gateway_gate.h"
 #include "api/control/shared/portal.h"
 #include "api/identity/ed25519.h"
@@ -10,7 +11,14 @@
 namespace api {
 
 // Reads a private key in PEM.
-Flag::Setter KeyFileTo(std::optional<Ed25519Key>& out);
+template <class Key>
+Flag::Setter KeyFileTo(std::optional<Key>& out) {
+  return [&out](const std::string& path) -> absl::Status {
+    ASSIGN_OR_RETURN(const std::string pem, ReadSecretFile(path));
+    ASSIGN_OR_RETURN(out, Key::FromPrivatePem(pem));
+    return absl::OkStatus();
+  };
+}
 
 // Other capabilities add the routes that the tokens of gateways open.
 struct GatewayCapability {

@@ -14,7 +14,7 @@ struct SharedParts {
   Authorizer& authorizer;
   GatewayGate& gateways;
   const Portal& portal;  // It is empty without `--portal-config`.
-  const std::optional<Ed25519Key>& kill_key;
+  const std::optional<SigningKey>& kill_key;
   const EvidenceCapability& evidence;
   Provisioning provisioning;
 };

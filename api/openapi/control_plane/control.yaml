@@ -173,7 +173,7 @@ paths:
       security: []
       responses:
         '200':
-          description: An Ed25519 public key.
+          description: An Ed25519 or P-256 public key.
           content: {application/x-pem-file: {schema: {type: string}}}
         '404': {$ref: '#/components/responses/Error'}
   /api/v1/audit:
@@ -327,7 +327,11 @@ components:
           description: Base64 of JSON with version, experiments, toggles (unless empty) and issuedAt.
         signature:
           type: string
-          description: Base64 of Ed25519 over `halo-killswitch-v1`, a line feed and the decoded payload.
+          description: Base64 of the signature of `halo-killswitch-v1`, a line feed and the decoded payload.
+        alg:
+          type: string
+          enum: [ecdsa-p256-sha256]
+          description: The signature is ECDSA with SHA-256, in DER. Without this member it is Ed25519.
     AuditPage:
       type: object
       additionalProperties: false

@@ -124,10 +124,33 @@ TEST_P(KillTest, C29C30C31AKillOnAIsSignedOnB) {
   const auto key = Must(api::Ed25519Key::FromPublicPem(b().Get("/enroll/killswitch.pub", {}).body));
   const Answer list = b().Get(kGatewayList, Bearer(kGatewayToken));
   EXPECT_EQ(list.Header("cache-control"), "no-store");
+  EXPECT_EQ(list.At("/alg"), "<absent>");
   const std::string payload = api::DecodeBase64(list.At("/payload")).value();
   const std::string signature = api::DecodeBase64(list.At("/signature")).value();
   EXPECT_TRUE(key.Verifies("halo-killswitch-v1\n" + payload, signature));
   EXPECT_FALSE(key.Verifies(payload, signature));
+}
+
+TEST_P(KillTest, OpensslVerifiesTheListOfAP256Key) {
+  const auto openssl = [this](const std::string& arguments) {
+    return support::RunToSuccess({{"sh", "-c", "cd '" + PathOf("") + "' && openssl " + arguments}},
+                                 engine::Deadline::Infinite());
+  };
+  Must(openssl("genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out p256.pem"));
+  flags["killswitch-key-file"] = PathOf("p256.pem");
+  Start();
+  a().Post(kKill, kReason);
+  const Answer list = a().Get(kGatewayList, Bearer(kGatewayToken));
+  EXPECT_EQ(list.At("/alg"), "ecdsa-p256-sha256");
+  const std::string payload = api::DecodeBase64(list.At("/payload")).value();
+  EXPECT_THAT(payload, HasSubstr("opus-canary"));
+  Write("p256.pub", a().Get("/enroll/killswitch.pub", {}).body);
+  Write("signature", api::DecodeBase64(list.At("/signature")).value());
+  const std::string verify = "dgst -sha256 -verify p256.pub -signature signature message";
+  Write("message", "halo-killswitch-v1\n" + payload);
+  Must(openssl(verify));
+  Write("message", payload);
+  EXPECT_FALSE(openssl(verify).ok());
 }
 
 TEST_P(KillTest, C33EachTokenOpensOnlyItsOwnRoutes) {
