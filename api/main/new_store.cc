@@ -8,6 +8,7 @@
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/sqlite/backend.h"
+#include "engine/sqlite/directory.h"
 #include "engine/sqlite/load.h"
 #include "engine/sqlite/moved_mark.h"
 #include "schemas/streams.h"
@@ -30,6 +31,11 @@ bool MayMakeStore(const Settings& settings) {
 absl::Status CheckDataDirectory(const std::string& dir, bool may_make_store) {
   RETURN_IF_ERROR(engine::sqlite::CheckNotMoved(dir));
   if (!may_make_store && !engine::sqlite::HoldsStore(dir)) {
+    // The files of Halos' server need an import, and this error says so.
+    absl::Status readable = engine::sqlite::Directory::OpenForReading(dir).status();
+    if (absl::IsFailedPrecondition(readable)) {
+      return readable;
+    }
     return absl::FailedPreconditionError(
         dir +
         " has no store, and a new one would lack all kills and revocations; mount its volume or "

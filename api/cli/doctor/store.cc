@@ -184,8 +184,13 @@ StoreAccess CheckDataDirectory(const std::string& dir, Findings& findings) {
   findings.is_program = IsProgramStore({dir, ""});
   CheckSpace(dir, findings);
   if (!engine::sqlite::HoldsStore(dir)) {
-    findings.Fail("journal", dir + " holds no Halo store",
-                  "Check the path. The files of Halos' own server need `halo-server import`.");
+    const absl::Status readable = engine::sqlite::Directory::OpenForReading(dir).status();
+    if (absl::IsFailedPrecondition(readable)) {
+      findings.Fail("journal", engine::MessageOf(readable),
+                    "Correct the other findings first. Then stop Halos, and run the import.");
+    } else {
+      findings.Fail("journal", dir + " holds no Halo store", "Check the path.");
+    }
     return {};
   }
   if (const absl::Status present = engine::sqlite::CheckNotMoved(dir); !present.ok()) {

@@ -162,9 +162,7 @@ absl::Status ApplyPending(pqxx::transaction_base& work, const std::string& schem
                           std::vector<std::string>& names) {
   // Its ledger and its journal have the names of ours, with other columns.
   if (HasTable(work, schema, "halo_audit_head")) {
-    return absl::FailedPreconditionError(
-        "the database has the tables of Halos' own server, and Halo cannot share it; fill a new "
-        "one with `halo-server import --from-halos-url-file`");
+    return HalosTablesError();
   }
   std::vector<AppliedMigration> applied;
   if (HasTable(work, schema, "halo_schema_migrations")) {

@@ -28,6 +28,11 @@ constexpr char kFirstUsableSchemaSql[] =
     " and pg_catalog.has_schema_privilege(n.oid, 'usage')"
     " order by pg_catalog.array_position(%1$s, n.nspname) limit 1";
 
+// Only Halos' own server has this table.
+constexpr char kFindHalosSql[] =
+    "select 1 from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = c.relnamespace"
+    " where c.relname = 'halo_audit_head' and n.nspname = any(%s)";
+
 // It takes an array of texts.
 constexpr char kNamedPathSql[] =
     "pg_catalog.array_replace(%s::pg_catalog.text[]::pg_catalog.name[], '$user', current_user)";
@@ -88,6 +93,10 @@ absl::Status MissingMigrationError(const Migration& missing) {
 absl::StatusOr<std::optional<std::string>> FindSchema(const Connection& connection,
                                                       pqxx::transaction_base& work) {
   const SchemasWithTables found = ReadSchemas(connection, work);
+  if (found.all.empty() &&
+      !work.exec(absl::StrFormat(kFindHalosSql, SearchPathSql(connection, work))).empty()) {
+    return HalosTablesError();
+  }
   if (found.first_in_path.has_value() || found.all.empty()) {
     return found.first_in_path;
   }
@@ -103,6 +112,12 @@ absl::StatusOr<std::optional<std::string>> FindSchema(const Connection& connecti
       is_named ? "name that schema"
                : "name that schema in the database URL with options=-csearch_path%3DSCHEMA",
       CuresOfProgram().new_store));
+}
+
+absl::Status HalosTablesError() {
+  return absl::FailedPreconditionError(
+      "the database has the tables of Halos' own server, and Halo cannot share it; fill a new one "
+      "with `halo-server import --from-halos-url-file`");
 }
 
 absl::Status NoStoreError() {

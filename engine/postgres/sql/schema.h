@@ -22,9 +22,13 @@ namespace engine::postgres::inline libhalo {
 // Their search path is that of the connection's URL, or else that of the session.
 
 // Returns the first schema of the search path that has all of our tables, or nothing if no schema
-// of the database has them. Fails with kFailedPrecondition if they are only outside the path.
+// of the database has them. Fails with kFailedPrecondition if they are only outside the path, or
+// if the path has the tables of Halos' server instead.
 absl::StatusOr<std::optional<std::string>> FindSchema(const Connection& connection,
                                                       pqxx::transaction_base& work);
+
+// The error for a database that needs an import.
+absl::Status HalosTablesError();
 
 // The error for a database without Halo's tables, which may be new or may have lost them.
 absl::Status NoStoreError();
