@@ -64,7 +64,7 @@ Environment ReadEnvironment() {
   for (char** entry = environ; *entry != nullptr; ++entry) {
     const std::string_view text = *entry;
     const std::size_t equals = text.find('=');
-    if (text.starts_with("HALO_") || text.starts_with("HYPERFLEET_") || text.starts_with("OTEL_")) {
+    if (equals != std::string_view::npos) {
       environment.emplace(text.substr(0, equals), text.substr(equals + 1));
     }
   }

@@ -13,7 +13,7 @@
 
 namespace api {
 
-// Returns those variables of this process that can be settings.
+// Returns all variables of this process, because an audit sink can name any for its secret.
 Environment ReadEnvironment();
 
 // `HALO_DATABASE_MAX_CONNS`, `HYPERFLEET_SERVER_JWT_ENABLED`.
