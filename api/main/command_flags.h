@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <string>
 #include <utility>
@@ -10,6 +11,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "api/main/halos_flags.h"
 #include "api/main/settings.h"
 
 namespace api {
@@ -40,6 +42,21 @@ class CommandFlags {
             [](const std::string& path) { return path.empty() ? "the path is empty" : ""; });
       }
       options_.emplace_back(setting.flag, option);
+    }
+  }
+
+  // Declares only those flags of Halos that `words` have, so that the help shows none of them.
+  void AddHalosFlags(CLI::App& serve, const std::vector<std::string>& words) {
+    for (const HalosFlag& flag : HalosFlags()) {
+      const std::string name = "--" + std::string(flag.name);
+      const auto names_it = [&name](const std::string& word) {
+        return word.substr(0, word.find('=')) == name;
+      };
+      if (flag.name != flag.ours && std::ranges::any_of(words, names_it)) {
+        CLI::Option* option = flag.is_switch() ? serve.add_flag(name) : serve.add_option(name);
+        option->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
+        options_.emplace_back(flag.name, option);
+      }
     }
   }
 

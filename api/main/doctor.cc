@@ -2,12 +2,13 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <sstream>
 
 #include "api/cli/doctor/doctor.h"
+#include "api/common/faults.h"
 #include "api/main/command_flags.h"
 #include "api/main/database_url.h"
 #include "api/main/doctor_values.h"
+#include "api/main/halos_flags.h"
 #include "api/main/serve_config.h"
 #include "api/main/values.h"
 #include "api/main/variables.h"
@@ -30,19 +31,25 @@ Environment OwnFlagsOfDoctor(const DoctorFlags& flags) {
           {"audit-config", flags.audit_config}};
 }
 
-Environment ParseServerFlags(std::vector<std::string> words, Refusals& refusals) {
+Environment ParseServerFlags(const std::vector<std::string>& typed, Refusals& refusals) {
+  std::vector<std::string> words = InOurSyntax(typed);
   CLI::App serve;
   serve.allow_extras()->set_help_flag();
-  const CommandFlags flags(serve, kServeCommand);
+  CommandFlags flags(serve, kServeCommand);
+  flags.AddHalosFlags(serve, words);
   std::ranges::reverse(words);  // CLI11 reads them from the end.
   try {
     serve.parse(words);
   } catch (const CLI::ParseError& error) {
     refusals.Add(absl::InvalidArgumentError(error.what()));
   }
+  bool may_be_value = false;  // The value of an unknown flag may be a secret.
   for (const std::string& word : serve.remaining()) {
-    refusals.Add(absl::InvalidArgumentError("`halo-server serve` does not take `" +
-                                            word.substr(0, word.find('=')) + "`"));
+    if (word.starts_with('-') || !may_be_value) {
+      refusals.Add(absl::InvalidArgumentError("`halo-server serve` does not take `" +
+                                              word.substr(0, word.find('=')) + "`"));
+    }
+    may_be_value = word.starts_with('-') && word.find('=') == std::string::npos;
   }
   return flags.Given();
 }
@@ -108,6 +115,13 @@ absl::Status TakeTargetsForDoctor(const Settings& settings, DoctorFlags& flags) 
   RETURN_IF_ERROR(ReadText(settings, "portal-config", flags.portal_config));
   RETURN_IF_ERROR(ReadText(settings, "mirror-url-file", flags.mirror_url_file));
   RETURN_IF_ERROR(ReadText(settings, "audit-config", flags.audit_config));
+  if (flags.repo_directory.empty()) {
+    RETURN_IF_ERROR(ReadText(settings, "policy-repo-dir", flags.repo_directory));
+    RETURN_IF_ERROR(ReadText(settings, "policy-repo-base", flags.repo_base));
+    RETURN_IF_ERROR(ReadText(settings, "forge", flags.forge.kind));
+    RETURN_IF_ERROR(ReadText(settings, "forge-url", flags.forge.url));
+    RETURN_IF_ERROR(ReadText(settings, "forge-token-file", flags.forge.token_file));
+  }
   if (flags.cert_files.empty()) {
     RETURN_IF_ERROR(TakeCertificatesForDoctor(settings, flags.cert_files));
   }
@@ -146,8 +160,7 @@ void TakeSettingsForDoctor(DoctorFlags& flags) {
   }
   for (std::size_t i = 0; i < refusals.all().size(); ++i) {
     const Refusals::Item& item = refusals.all()[i];
-    std::istringstream lines(engine::MessageOf(item.why));
-    for (std::string line; std::getline(lines, line);) {
+    for (const std::string& line : FaultsOf(item.why)) {
       if (item.is_lack && i >= certain) {
         flags.config.doubts.push_back("a server would not start: " + line);
       } else {
@@ -158,13 +171,18 @@ void TakeSettingsForDoctor(DoctorFlags& flags) {
 }
 
 absl::Status DoctorWithSettings(const DoctorFlags& given, Format format, std::ostream& out) {
-  const std::vector<std::string>& words = given.config.server_flags;
+  DoctorFlags flags = given;
+  std::vector<std::string>& words = flags.config.server_flags;
+  for (const char* name : {"halo-server", "serve"}) {  // They begin a whole command line.
+    if (!words.empty() && std::filesystem::path(words[0]).filename() == name) {
+      words.erase(words.begin());
+    }
+  }
   if (!words.empty() && !words[0].starts_with('-')) {
     return absl::InvalidArgumentError(
         "the doctor takes only flags: its own, and after `--` those of `halo-server serve`");
   }
   engine::SetLogLevel(engine::Severity::kError);  // The report has what the warnings would say.
-  DoctorFlags flags = given;
   InspectChartValues(flags.config);
   TakeSettingsForDoctor(flags);
   return Doctor(flags, format, out);

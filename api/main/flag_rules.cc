@@ -50,6 +50,13 @@ bool ClonesAgree(const controller::Options& options, const Portal& portal) {
           options.repo_base == portal.policy_base);
 }
 
+// In Halos, the flags of the forge also apply to the portal's clone. In Halo, a portal without a
+// token runs gh, which is right only for GitHub, and only if the flags were written for Halo.
+bool PortalKnowsItsForge(const proposals::ForgeSettings& flags, const Portal& portal) {
+  return portal.policy_repo_dir.empty() || !portal.forge_token_file.empty() ||
+         (!flags.token_file.empty() && flags.kind != "gitlab");
+}
+
 std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& config) {
   const auto has = std::bind_front(IsFlagSet, std::cref(settings));
   const controller::Options& controller = config.server.of<ControllerCapability>().options;
@@ -62,6 +69,9 @@ std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& con
   const bool is_durable = config.backend != Backend::kMemory;
   static constexpr char kDurable[] = "needs --data-dir or --database-url-file, not --memory";
   static constexpr char kDevUser[] = "needs --dev-insecure-user";
+  static constexpr char kNotForPortal[] =
+      "does not apply to the portal's policyRepoDir; set forge and forgeTokenFile in the portal "
+      "file too";
   return {
       {"killswitch-key-file", has("gateway-token-file") || has("gateway-killswitch-token-file"),
        "needs --gateway-token-file or --gateway-killswitch-token-file"},
@@ -103,6 +113,10 @@ std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& con
        "must not be, contain or lie inside --policy-dir"},
       {"policy-repo-dir", !has("controller") || ClonesAgree(controller, portal),
        "may share the portal's policyRepoDir only with the same subdirectory and base"},
+      {"forge", PortalKnowsItsForge(controller.forge, portal), kNotForPortal},
+      {"forge-url", PortalKnowsItsForge(controller.forge, portal), kNotForPortal},
+      {"forge-url", has("forge-token-file") || !has("controller") || !has("policy-repo-dir"),
+       "needs --forge-token-file"},
   };
 }
 

@@ -19,6 +19,7 @@
 #include "api/main/command_flags.h"
 #include "api/main/database_metrics.h"
 #include "api/main/export_command.h"
+#include "api/main/halos_flags.h"
 #include "api/main/import_command.h"
 #include "api/main/mirror_config.h"
 #include "api/main/new_store.h"
@@ -323,6 +324,9 @@ std::string ExplainWrongUse(const CLI::App& command, const CLI::ParseError& erro
     return error.what();
   }
   const std::string word = left[0].substr(0, left[0].find('='));
+  if (is_flag && command.get_parent() == nullptr) {
+    return "flags need a command before them, as in `halo-server serve " + word + " ...`";
+  }
   std::vector<std::string> known;
   for (const CLI::Option* option : command.get_options()) {
     known.push_back(option->get_name());
@@ -353,7 +357,7 @@ int Main(int argc, char** argv) {
   serve->footer(
       "Every flag can also be given as HALO_<FLAG> in the environment.\n"
       "example: halo-server serve --listen 127.0.0.1:8080 --database-url-file url.txt");
-  const CommandFlags serve_flags(*serve, kServeCommand);
+  CommandFlags serve_flags(*serve, kServeCommand);
   CLI::App* migrate = app.add_subcommand("migrate", "make a store, or bring its schema up to date");
   migrate->footer("example: halo-server migrate --database-url-file url.txt --grant-to halo_app");
   const CommandFlags migrate_flags(*migrate, kMigrateCommand);
@@ -368,7 +372,8 @@ int Main(int argc, char** argv) {
   const CommandFlags export_flags(*exporter, kExportCommand);
   CLI::App* version = app.add_subcommand("version", "print the version");
   version->footer("example: halo-server version");
-  std::vector<std::string> words(argv + std::min(argc, 1), argv + argc);
+  std::vector<std::string> words = InOurSyntax({argv + std::min(argc, 1), argv + argc});
+  serve_flags.AddHalosFlags(*serve, words);
   if (!words.empty() && words[0] == "help") {
     words.erase(words.begin());
     words.emplace_back("--help");

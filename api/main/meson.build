@@ -2,7 +2,7 @@
 main_needs = [engine_postgres_dep, engine_sqlite_dep, import_dep, mirror_dep, server_dep]
 main_lib = static_library('main_config',
   files('config_file.cc', 'database_metrics.cc', 'database_url.cc',
-        'entities.cc', 'flag_rules.cc',
+        'entities.cc', 'flag_rules.cc', 'halos_flags.cc',
         'identity_config.cc', 'identity_yaml.cc', 'listeners.cc', 'log_config.cc',
         'serve_config.cc', 'settings.cc', 'shutdown_limit.cc', 'signals.cc',
         'tracing_config.cc', 'values.cc', 'variables.cc', 'yaml_reader.cc'),

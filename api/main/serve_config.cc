@@ -6,7 +6,7 @@
 #include <system_error>
 #include <utility>
 
-#include "api/common/quoting.h"
+#include "api/common/faults.h"
 #include "api/http/process_memory.h"
 #include "api/main/database_url.h"
 #include "api/main/flag_rules.h"
@@ -58,8 +58,7 @@ absl::Status ReadSpecSchemas(const Settings& settings, ServerOptions& server) {
   auto schemas = SpecSchemas::Create(document, server.registry);
   if (!schemas.ok()) {
     return absl::FailedPreconditionError(
-        path + ": " +
-        Substitute(engine::MessageOf(schemas.status()), {{"\n", "\n" + path + ": "}}));
+        BeforeEachLine(path + ": ", engine::MessageOf(schemas.status())));
   }
   server.of<ResourcesCapability>().spec_schemas = *std::move(schemas);
   return absl::OkStatus();
@@ -84,19 +83,21 @@ absl::Status CheckIdle(const Settings& settings, FlagEffect effect, std::string_
   // The mirror has a database even where the store has none.
   const auto for_mirror =
       settings.Find("mirror-url-file") ? settings.Find("database-insecure-tls") : std::nullopt;
+  Faults faults;
   for (const Settings::Value& value : settings.Given(effect)) {
     if (for_mirror && value.source == for_mirror->source) {
       continue;
     }
     const bool is_ours = value.from_flag || value.source.starts_with("HALO_");
     if (!GUARD("serve.idle-flags", !is_ours)) {
-      return value.from_flag
-                 ? absl::InvalidArgumentError(value.source + ": " + std::string(why))
-                 : absl::FailedPreconditionError(value.source + ": " + std::string(why));
+      const std::string message = value.source + ": " + std::string(why);
+      faults.Add(value.from_flag ? absl::InvalidArgumentError(message)
+                                 : absl::FailedPreconditionError(message));
+    } else {
+      config.without_effect.push_back(value.source);
     }
-    config.without_effect.push_back(value.source);
   }
-  return absl::OkStatus();
+  return faults.status();
 }
 
 // Returns the directory below which snapshots are kept by default, or nothing if there is none.

@@ -9,6 +9,7 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/text_file.h"
+#include "api/main/halos_flags.h"
 #include "api/main/serve_config.h"
 #include "api/main/variables.h"
 #include "engine/base/log_format.h"
@@ -227,6 +228,7 @@ Settings Settings::Inspect(std::map<std::string, std::string, std::less<>> flags
                            Refusals& refusals) {
   Settings settings;
   settings.flags_ = std::move(flags);
+  refusals.Add(AdoptHalosFlags(settings.flags_, settings.typed_names_));
   settings.environment_ = WithoutServiceLinks(std::move(environment));
   settings.path_ = settings.FindFile(usual_files);
   if (!settings.path_.empty()) {
@@ -314,7 +316,9 @@ std::vector<Settings::Value> Settings::Given(FlagEffect effect) const {
 
 std::optional<Settings::Value> Settings::Find(const Setting& setting) const {
   if (const auto flag = flags_.find(setting.flag); flag != flags_.end()) {
-    return Value{flag->second, "--" + std::string(setting.flag), true, false, setting.alias};
+    const auto typed = typed_names_.find(setting.flag);
+    const std::string& name = typed == typed_names_.end() ? flag->first : typed->second;
+    return Value{flag->second, "--" + name, true, false, setting.alias};
   }
   std::vector<std::string> names;
   if (!setting.flag.empty()) {

@@ -73,7 +73,7 @@ class Settings {
   // `flags` by the flag's name. The configuration file is read here: --config, HYPERFLEET_CONFIG,
   // or the first of `usual_files` that is there (none need be); then its settings of
   // FlagEffect::kNone are listed in `without_effect`. A variable HALO_... that is no setting is
-  // refused too (api/main/variables.h).
+  // refused too (api/main/variables.h). `flags` may have those of Halos (api/main/halos_flags.h).
   static absl::StatusOr<Settings> Load(std::map<std::string, std::string, std::less<>> flags,
                                        Environment environment,
                                        std::span<const std::string_view> usual_files = {});
@@ -110,6 +110,7 @@ class Settings {
   std::string FindFile(std::span<const std::string_view> usual_files) const;
 
   std::map<std::string, std::string, std::less<>> flags_;
+  Environment typed_names_;  // By flag, if it was given under the name that Halos has for it.
   Environment environment_;
   std::optional<ConfigFile> file_;
   std::string path_;

@@ -4,6 +4,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/faults.h"
 #include "api/common/quoting.h"
 #include "api/http/request.h"
 #include "engine/base/status_message.h"
@@ -34,7 +35,8 @@ absl::Status ReadWith(const Settings& settings, std::string_view name, const Fla
   }
   return status.ok() || message.starts_with("--")
              ? status
-             : absl::Status(status.code(), value->source + ": " + message + OtherSpelling(*value));
+             : absl::Status(status.code(),
+                            BeforeEachLine(value->source + ": ", message) + OtherSpelling(*value));
 }
 
 absl::Status ReadBool(const Settings& settings, std::string_view name, bool& out) {

@@ -92,8 +92,12 @@ JsonArray WorstFirst(const Findings& findings) {
       });
     };
     for (const Finding& finding : findings.all) {
-      const bool is_repeated =
-          std::ranges::find(shown, finding.what, &Finding::what) != shown.end();
+      // The area `config` names the faults of a file too, after the flag of that file.
+      const bool is_repeated = std::ranges::any_of(shown, [&finding](const Finding& other) {
+        return other.what == finding.what ||
+               (other.area == "config" && other.grade == finding.grade &&
+                other.what.ends_with(": " + finding.what));
+      });
       if (finding.area == area && !is_repeated &&
           (finding.grade != Grade::kOk || !has_at_least(Grade::kWarn))) {
         shown.push_back(finding);

@@ -7,6 +7,7 @@
 #include "api/cli/control/local_policy.h"
 #include "api/cli/core/client.h"
 #include "api/cli/doctor/checks.h"
+#include "api/common/faults.h"
 #include "api/common/text_file.h"
 #include "api/control/audit/export/config.h"
 #include "engine/base/status_message.h"
@@ -26,8 +27,10 @@ void CheckCertificateFile(const std::string& path, Findings& findings) {
 std::optional<Portal> CheckPortalFile(const std::string& path, Findings& findings) {
   absl::StatusOr<Portal> portal = LoadPortal(path);
   if (!portal.ok()) {
-    findings.Fail("portal", engine::MessageOf(portal.status()),
-                  "Correct the file. Relative paths in it begin at the working directory.");
+    for (const std::string& fault : FaultsOf(portal.status())) {
+      findings.Fail("portal", fault,
+                    "Correct the file. Relative paths in it begin at the working directory.");
+    }
     return std::nullopt;
   }
   findings.Ok("portal", path + " is valid");
@@ -66,8 +69,9 @@ void CheckAuditConfig(const std::string& path, Findings& findings) {
   const auto config = ReadAuditConfig(
       path, [](std::string_view name) { return TrimmedVariable(std::string(name).c_str()); });
   if (!config.ok()) {
-    findings.Fail("sinks", engine::MessageOf(config.status()),
-                  "Correct the file, or set the variables that it names.");
+    for (const std::string& fault : FaultsOf(config.status())) {
+      findings.Fail("sinks", fault, "Correct the file, or set the variables that it names.");
+    }
     return;
   }
   findings.Ok("sinks", absl::StrFormat("%s names %d sinks", path, config->sinks.size()));

@@ -5,9 +5,12 @@
 #include <absl/strings/str_format.h>
 #include <re2/re2.h>
 
+#include "api/common/faults.h"
 #include "api/common/json.h"
+#include "api/common/nearest.h"
 #include "api/common/quoting.h"
 #include "api/common/text_file.h"
+#include "api/control/shared/halos_forge.h"
 #include "api/http_client/transfer.h"
 #include "api/identity/ed25519.h"
 #include "api/identity/fetch.h"
@@ -100,6 +103,8 @@ constexpr TextKey kTextKeys[] = {
     {"forge", &Portal::forge, AnyText},
     {"forgeURL", &Portal::forge_url, AnyText},
     {"forgeTokenFile", &Portal::forge_token_file, AnyText},
+    {"policyForge", &Portal::forge, ForgeKindOfHalos},
+    {"policyForgeBaseURL", &Portal::forge_url, ForgeUrlOfHalos},
     {"sessionKeyFile", &Portal::session_key, SessionKeyIn},
     {"oidcClientSecretFile", &Portal::oidc_client_secret, SecretIn},
 };
@@ -154,13 +159,39 @@ absl::Status SetKey(std::string_view name, const JsonValue& value, Portal& porta
   }
   const TextKey* key = std::ranges::find(kTextKeys, name, &TextKey::name);
   if (key == std::end(kTextKeys)) {
-    return absl::InvalidArgumentError("unknown field");
+    std::vector<std::string> known = {"halodSHA256", "issuerTokenFiles", "registryPlainHTTP"};
+    for (const TextKey& other : kTextKeys) {
+      known.emplace_back(other.name);
+    }
+    return absl::InvalidArgumentError("unknown field" + DidYouMean(name, known));
   }
   if (!value.is_string() && !value.is_null()) {
     return absl::InvalidArgumentError("must be a string");
   }
   if (value.is_string() && !ViewOf(value).empty()) {
     ASSIGN_OR_RETURN(portal.*key->member, key->read(std::string(ViewOf(value))));
+  }
+  return absl::OkStatus();
+}
+
+// Halos' keys for the forge set the same members as Halo's, and Halos takes the token from a
+// variable.
+absl::Status CheckKeyOfHalos(const JsonObject& file, const char* name, const char* our_name,
+                             const Portal& portal) {
+  const TextKey& key = *std::ranges::find(kTextKeys, name, &TextKey::name);
+  const std::string given = TextIn(file, name);
+  const absl::StatusOr<std::string> value = key.read(given);
+  if (given.empty() || !value.ok()) {
+    return absl::OkStatus();
+  }
+  if (const std::string ours = TextIn(file, our_name); !ours.empty() && ours != *value) {
+    return absl::InvalidArgumentError(
+        absl::StrFormat("%s: contradicts %s; keep only one", name, our_name));
+  }
+  if (!value->empty() && !portal.policy_repo_dir.empty() && portal.forge_token_file.empty()) {
+    return absl::InvalidArgumentError(absl::StrFormat(
+        "%s: needs forgeTokenFile, because Halo reads no token from GITHUB_TOKEN or GITLAB_TOKEN",
+        name));
   }
   return absl::OkStatus();
 }
@@ -196,18 +227,23 @@ absl::StatusOr<Portal> LoadPortal(const std::string& path) {
   if (!json.value->is_object()) {
     return absl::InvalidArgumentError(path + " must hold a JSON object");
   }
+  const JsonObject& file = json.value->get_object();
   Portal portal;
-  for (const auto& item : json.value->get_object()) {
-    if (const absl::Status set = SetKey(item.key(), item.value(), portal); !set.ok()) {
-      return absl::InvalidArgumentError(
-          absl::StrFormat("%s: %s: %s", path, YamlString(item.key()), engine::MessageOf(set)));
-    }
+  Faults faults;
+  for (const auto& item : file) {
+    faults.Add(SetKey(item.key(), item.value(), portal),
+               absl::StrFormat("%s: %s: ", path, YamlString(item.key())));
   }
-  if (const absl::Status login = CheckRegistryLogin(portal); !login.ok()) {
-    return absl::InvalidArgumentError(
-        absl::StrFormat("%s: a login to the registry %s", path, engine::MessageOf(login)));
+  faults.Add(CheckKeyOfHalos(file, "policyForge", "forge", portal), path + ": ");
+  faults.Add(CheckKeyOfHalos(file, "policyForgeBaseURL", "forgeURL", portal), path + ": ");
+  // A key that was refused would seem to be missing.
+  if (faults.status().ok()) {
+    faults.Add(CheckRegistryLogin(portal), path + ": a login to the registry ");
   }
-  portal.registry_password_file = TextIn(json.value->get_object(), "registryPasswordFile");
+  if (!faults.status().ok()) {
+    return absl::InvalidArgumentError(engine::MessageOf(faults.status()));
+  }
+  portal.registry_password_file = TextIn(file, "registryPasswordFile");
   return portal;
 }
 

@@ -49,8 +49,8 @@ struct Portal {
   std::map<std::string, std::string> issuer_token_files;
 };
 
-// Reads and checks the file and the files that it names. Blocks. An error names the key at fault
-// and never quotes a secret.
+// Reads and checks the file and the files that it names. Blocks. An error has a line for each key
+// at fault, and never quotes a secret.
 absl::StatusOr<Portal> LoadPortal(const std::string& path);
 
 // Returns the clone for pull requests. Its directory is empty if there is none. Never blocks.

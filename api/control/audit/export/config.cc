@@ -6,6 +6,7 @@
 
 #include <absl/strings/str_format.h>
 
+#include "api/common/faults.h"
 #include "api/common/text_file.h"
 #include "api/http/host_and_port.h"
 #include "api/http/tls.h"
@@ -62,34 +63,39 @@ absl::Status Require(bool holds, const std::string& message) {
 }
 
 absl::Status InField(const std::string& field, const absl::Status& status) {
-  return Require(status.ok(), field + ": " + engine::MessageOf(status));
+  return Require(status.ok(), BeforeEachLine(field + ": ", engine::MessageOf(status)));
+}
+
+absl::Status CheckAuditField(const JsonValue& object, std::string_view key, const JsonValue& value,
+                             std::span<const AuditField> fields) {
+  std::string name;
+  engine::AppendJsonText(key, name);
+  const auto field = std::ranges::find(fields, key, &AuditField::name);
+  RETURN_IF_ERROR(Require(field != fields.end(), "unknown field " + name));
+  if (value.is_null()) {
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(Require(value.kind() == field->type, name + " has the wrong type"));
+  const std::int64_t number = value.is_int64() ? value.get_int64() : 0;
+  RETURN_IF_ERROR(Require(number >= 0, name + " must not be negative"));
+  RETURN_IF_ERROR(
+      Require(number <= field->max, absl::StrFormat("%s must be at most %d", name, field->max)));
+  const bool applies = field->only_for.empty() || value == "" ||
+                       field->only_for.find(TextAt(object, "type")) != std::string_view::npos;
+  return Require(applies, name + " is only for " + std::string(field->only_for));
 }
 
 absl::Status CheckFields(const JsonValue& object, std::span<const AuditField> fields) {
+  Faults faults;
   for (const auto& member : MapAt(object, "")) {
-    const std::string_view key = member.key();
-    std::string name;
-    engine::AppendJsonText(key, name);
-    const auto field = std::ranges::find(fields, key, &AuditField::name);
-    RETURN_IF_ERROR(Require(field != fields.end(), "unknown field " + name));
-    const JsonValue& value = member.value();
-    if (value.is_null()) {
-      continue;
-    }
-    RETURN_IF_ERROR(Require(value.kind() == field->type, name + " has the wrong type"));
-    const std::int64_t number = value.is_int64() ? value.get_int64() : 0;
-    RETURN_IF_ERROR(Require(number >= 0, name + " must not be negative"));
-    RETURN_IF_ERROR(
-        Require(number <= field->max, absl::StrFormat("%s must be at most %d", name, field->max)));
-    const bool applies = field->only_for.empty() || value == "" ||
-                         field->only_for.find(TextAt(object, "type")) != std::string_view::npos;
-    RETURN_IF_ERROR(Require(applies, name + " is only for " + std::string(field->only_for)));
+    faults.Add(CheckAuditField(object, member.key(), member.value(), fields));
   }
-  return absl::OkStatus();
+  return faults.status();
 }
 
 int SettingOr(const JsonValue& object, std::string_view path, int fallback) {
-  const auto number = static_cast<int>(NumberAt(object, path));
+  // CheckFields reports a number that is out of range.
+  const auto number = static_cast<int>(std::clamp<double>(NumberAt(object, path), 0, INT32_MAX));
   return number == 0 ? fallback : number;
 }
 
@@ -174,9 +180,10 @@ absl::Status ReadSink(const JsonValue& json, const VariableReader& variable, Sin
   RETURN_IF_ERROR(
       Require(sink.type == "webhook" || sink.type == "splunk-hec" || sink.type == "syslog",
               "type must be webhook, splunk-hec or syslog"));
-  RETURN_IF_ERROR(CheckFields(json, kSinkFields));
+  Faults faults;
+  faults.Add(CheckFields(json, kSinkFields));
   sink.format = text_or("format", "native");
-  RETURN_IF_ERROR(
+  faults.Add(
       Require(sink.format == "native" || sink.format == "ocsf", "format must be native or ocsf"));
   sink.index = TextAt(json, "index");
   sink.source_type = text_or("sourceType", "halo:audit");
@@ -186,9 +193,10 @@ absl::Status ReadSink(const JsonValue& json, const VariableReader& variable, Sin
   sink.timeout = std::chrono::seconds(SettingOr(json, "timeoutSeconds", 10));
   sink.confirm_after =
       std::chrono::seconds(SettingOr(json, "confirmSeconds", sink.type == "syslog" ? 5 : 300));
-  RETURN_IF_ERROR(ReadSinkUrl(json, sink));
-  RETURN_IF_ERROR(ReadSinkSecrets(json, variable, sink));
-  return ReadSinkCertificates(json, sink);
+  faults.Add(ReadSinkUrl(json, sink));
+  faults.Add(ReadSinkSecrets(json, variable, sink));
+  faults.Add(ReadSinkCertificates(json, sink));
+  return faults.status();
 }
 
 }  // namespace
@@ -200,9 +208,10 @@ absl::StatusOr<AuditConfig> ReadAuditConfig(const std::string& path,
   RETURN_IF_ERROR(Require(parsed.ok(), "invalid JSON: " + parsed.error.message));
   const JsonValue& root = *parsed.value;
   RETURN_IF_ERROR(Require(root.is_object(), "the file must hold a JSON object"));
-  RETURN_IF_ERROR(CheckFields(root, kAuditFileFields));
-  RETURN_IF_ERROR(CheckFields(ValueAt(root, "rotation"), kRotationFields));
-  RETURN_IF_ERROR(CheckFields(ValueAt(root, "export"), kExportFields));
+  Faults faults;
+  faults.Add(CheckFields(root, kAuditFileFields));
+  faults.Add(CheckFields(ValueAt(root, "rotation"), kRotationFields));
+  faults.Add(CheckFields(ValueAt(root, "export"), kExportFields));
   AuditConfig config;
   config.rotates =
       NumberAt(root, "rotation.maxBytes") > 0 || NumberAt(root, "rotation.maxAgeSeconds") > 0;
@@ -215,12 +224,14 @@ absl::StatusOr<AuditConfig> ReadAuditConfig(const std::string& path,
                             absl::StrFormat("there are more than %d sinks", kMaxSinks)));
     SinkConfig& sink = config.sinks.emplace_back();
     sink.name = TextAt(json, "name");
-    RETURN_IF_ERROR(Require(
-        policy::IsValidName(sink.name) && sink.name.find_first_of("._") == std::string::npos,
-        "a sink's name must match [a-z0-9][a-z0-9-]{0,62}"));
-    RETURN_IF_ERROR(Require(names.insert(sink.name).second, "duplicate sink name " + sink.name));
-    RETURN_IF_ERROR(InField("sink " + sink.name, ReadSink(json, variable, sink)));
+    if (!policy::IsValidName(sink.name) || sink.name.find_first_of("._") != std::string::npos) {
+      faults.Add(absl::FailedPreconditionError("a sink's name must match [a-z0-9][a-z0-9-]{0,62}"));
+      continue;
+    }
+    faults.Add(Require(names.insert(sink.name).second, "duplicate sink name " + sink.name));
+    faults.Add(InField("sink " + sink.name, ReadSink(json, variable, sink)));
   }
+  RETURN_IF_ERROR(faults.status());
   return config;
 }
 
