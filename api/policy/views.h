@@ -17,9 +17,6 @@ void WritePolicy(const policy::Policy& policy, engine::Timestamp now, JsonWriter
 // `verdict` is an encoded report and `run` an encoded run. Each may be empty.
 void WriteExperiment(const policy::Experiment& experiment, JsonWriter& json,
                      std::string_view verdict = {}, std::string_view run = {});
-// Writes the document, its timeline and the controller's encoded `state`, unless that is empty.
-void WriteRollout(const policy::Policy& policy, const policy::Document& rollout, JsonWriter& json,
-                  const absl::StatusOr<std::string>& state = "");
 // Writes the user's ring and variants, and `warnings` if there are any.
 void WriteAssignment(const policy::Policy& policy, std::string_view user, policy::Groups groups,
                      JsonWriter& json, std::span<const policy::Issue> warnings = {});

@@ -18,7 +18,7 @@
 #include "api/policy/rollouts/gates.h"
 #include "api/policy/rollouts/moves.h"
 #include "api/policy/rollouts/state.h"
-#include "api/policy/timeline.h"
+#include "api/policy/rollouts/timeline.h"
 #include "api/policy/views.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"

@@ -5,6 +5,7 @@
 #include "api/http/problem.h"
 #include "api/policy/rollouts/moves.h"
 #include "api/policy/rollouts/state.h"
+#include "api/policy/rollouts/timeline.h"
 #include "api/policy/views.h"
 #include "engine/base/status_macros.h"
 

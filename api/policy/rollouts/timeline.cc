@@ -1,6 +1,4 @@
-// A rollout's timeline: what each step does, and when it can start at the earliest.
-
-#include "api/policy/timeline.h"
+#include "api/policy/rollouts/timeline.h"
 
 #include <algorithm>
 #include <chrono>
@@ -8,6 +6,8 @@
 #include <absl/strings/str_format.h>
 
 #include "api/common/quoting.h"
+#include "api/policy/evidence/evaluate.h"
+#include "api/policy/rollouts/rollout.h"
 #include "api/policy/unenforced.h"
 #include "api/policy/views.h"
 #include "engine/base/status_message.h"
@@ -56,14 +56,15 @@ void WriteExposure(const JsonValue& rollout, const JsonValue& step,
                          : absl::StrFormat("%g%% of %s %s", percent, ring, effect));
 }
 
-void WriteGates(const JsonValue& step, JsonWriter& json) {
+void WriteGates(const JsonValue& step, const policy::Experiment* experiment, JsonWriter& json) {
   json.Key("gates").BeginArray();
-  for (const JsonValue& guardrail : ListAt(step, "gates.guardrails")) {
+  for (const evidence::Goal& guardrail :
+       evidence::GuardrailsOfStep(rollouts::IsRingWide(step) ? nullptr : experiment, step)) {
     constexpr std::string_view kPrefix = "halo.";
-    const std::string metric = TextAt(guardrail, "metric");
+    const std::string& metric = guardrail.metric;
     json.String(absl::StrFormat("%s<=%g%%",
                                 metric.substr(metric.starts_with(kPrefix) ? kPrefix.size() : 0),
-                                100 * NumberAt(guardrail, "maxRegression")));
+                                100 * guardrail.max_regression));
   }
   if (ValueAt(step, "gates.scorecard").is_object()) {
     json.String("eval:" + TextAt(step, "gates.scorecard.variant"));
@@ -77,7 +78,8 @@ void WriteGates(const JsonValue& step, JsonWriter& json) {
   json.EndArray();
 }
 
-void WriteSteps(const JsonValue& rollout, std::string_view experiment_rings, JsonWriter& json) {
+void WriteSteps(const JsonValue& rollout, const policy::Experiment* experiment, JsonWriter& json) {
+  const std::string experiment_rings = experiment == nullptr ? "" : JoinTexts(experiment->rings);
   const std::string live = TextAt(rollout, "step");
   std::chrono::seconds start{0};
   std::int64_t index = 0;
@@ -92,7 +94,7 @@ void WriteSteps(const JsonValue& rollout, std::string_view experiment_rings, Jso
     if (NumberAt(step, "minSamples") != 0) {
       json.Key("minSamples").Value(ValueAt(step, "minSamples"));
     }
-    WriteGates(step, json);
+    WriteGates(step, experiment, json);
     json.Key("onFailure").String(TextOr(step, "onFailure", "rollback"));
     json.Key("earliestStart").String("T+" + InDays(start));
     if (!live.empty() && live == TextAt(step, "name")) {
@@ -124,10 +126,6 @@ std::string InDays(std::chrono::seconds time) {
 
 void WriteRollout(const policy::Policy& policy, const policy::Document& rollout, JsonWriter& json,
                   const absl::StatusOr<std::string>& state) {
-  std::string rings;
-  if (const auto* experiment = policy.FindExperiment(TextAt(rollout.json, "experiment"))) {
-    rings = JoinTexts(experiment->rings);
-  }
   json.BeginObject();
   json.Key("rollout").Value(rollout.json);
   json.Key("timeline").BeginObject();
@@ -136,7 +134,7 @@ void WriteRollout(const policy::Policy& policy, const policy::Document& rollout,
   json.Key("status").String(TextOr(rollout.json, "status", "draft"));
   json.Key("experiment").String(TextAt(rollout.json, "experiment"));
   json.Key("change").String(DescribeChange(rollout.json));
-  WriteSteps(rollout.json, rings, json);
+  WriteSteps(rollout.json, policy.FindExperiment(TextAt(rollout.json, "experiment")), json);
   json.EndObject();
   if (!state.ok()) {
     json.Key("stateError").String(engine::MessageOf(state.status()));
