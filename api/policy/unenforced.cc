@@ -32,7 +32,7 @@ std::vector<Issue> UnenforcedSections(const Policy& policy) {
   return warnings;
 }
 
-std::vector<Issue> UnlimitedScorecards(const Policy& policy) {
+std::vector<Issue> ScorecardsWithoutLimit(const Policy& policy) {
   std::vector<Issue> warnings;
   for (const Document& rollout : policy.rollouts) {
     std::size_t index = 0;
@@ -41,9 +41,10 @@ std::vector<Issue> UnlimitedScorecards(const Policy& policy) {
       const JsonValue& card = ValueAt(step, "gates.scorecard");
       if (card.is_object() && ValueAt(card, "maxRegression").is_null() &&
           ValueAt(card, "nonInferiorityMargin").is_null()) {
-        warnings.push_back(IssueIn(rollout, /*is_error=*/false, path,
-                                   "it allows any drop from the control; write `maxRegression: 0`, "
-                                   "which is Halos' default, or the drop that you accept"));
+        warnings.push_back(
+            IssueIn(rollout, /*is_error=*/false, path,
+                    "any drop from the control holds the step, where Halos fails it; "
+                    "write the drop that you accept in `maxRegression`, or 0"));
       }
     }
   }

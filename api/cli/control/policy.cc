@@ -157,7 +157,7 @@ absl::StatusOr<CheckedPolicy> CheckDirectory(const std::string& directory) {
     CheckedPolicy checked{GUARD("cli.refused-policy", !(*loaded)->Refusal()) ? *loaded : nullptr,
                           (*loaded)->IssuesAt(engine::SystemClock().Now())};
     std::ranges::move(policy::UnenforcedSections(**loaded), std::back_inserter(checked.issues));
-    std::ranges::move(policy::UnlimitedScorecards(**loaded), std::back_inserter(checked.issues));
+    std::ranges::move(policy::ScorecardsWithoutLimit(**loaded), std::back_inserter(checked.issues));
     return checked;
   }
   if (absl::IsNotFound(loaded.status()) && directory == ".") {

@@ -3,7 +3,6 @@
 #include <absl/strings/str_format.h>
 
 #include "api/policy/load.h"
-#include "api/policy/unenforced.h"
 #include "engine/base/guard.h"
 #include "engine/base/status_macros.h"
 #include "engine/base/status_message.h"
@@ -20,10 +19,6 @@ std::string ErrorsOfPolicyIn(const std::string& directory) {
   std::string errors;
   for (const policy::Issue& issue : (*loaded)->issues) {
     errors += issue.is_error ? "\n" + issue.ToString() : "";
-  }
-  for (policy::Issue& issue : policy::UnlimitedScorecards(**loaded)) {
-    issue.is_error = true;
-    errors += "\n" + issue.ToString();
   }
   return errors;
 }

@@ -83,6 +83,12 @@ StepGate ScorecardGate(const JsonValue& rule, const std::string& directory) {
               absl::StrFormat("%s is worse than %s (delta %g)", name, TextAt(comparison, "control"),
                               delta)};
     }
+    // Halos takes a missing limit as 0, but a rollback must not rest on that guess.
+    if (!has_limit && delta < 0 && gate.status == GateStatus::kPass &&
+        ValueAt(rule, "nonInferiorityMargin").is_null()) {
+      gate = {"scorecard", GateStatus::kPending,
+              absl::StrFormat("%s has delta %g, and the step has no maxRegression", name, delta)};
+    }
     has_delta = has_delta || ValueAt(comparison, "delta").is_number();
   }
   if (gate.status == GateStatus::kPass && has_limit && !has_delta) {

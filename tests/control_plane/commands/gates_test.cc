@@ -40,6 +40,11 @@ TEST_P(RolloutCommandTest, AGateThatHaloCannotJudgeHoldsTheStep) {
     EXPECT_EQ(status.At("/decision/action"), "hold") << more;
     EXPECT_EQ(status.At("/decision/gates/1/status"), "unknown") << more;
   }
+  Write("policy/card.json", R"({"variants":[{"name":"new","pass1":1}],
+      "comparisons":[{"variant":"new","delta":-0.01}]})");
+  EXPECT_EQ(decide(card + "}").At("/decision/action"), "hold");
+  EXPECT_THAT(Halo("policy check"), testing::HasSubstr("write the drop that you accept"));
+  EXPECT_EQ(decide(card + ", maxRegression: 0.02}").At("/decision/action"), "complete");
   // With a margin, the evaluation's decision on the pass rate does not count.
   Write("policy/card.json", R"({"variants":[{"name":"new","pass1":1}],"comparisons":[
       {"variant":"new","gate":{"verdict":"block","verdictExPassRate":"ship"}}]})");

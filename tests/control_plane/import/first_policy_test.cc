@@ -64,22 +64,6 @@ TEST_P(FirstPolicyTest, AMoveBeforeTheFirstStartKeepsTheDemand) {
   EXPECT_THAT(TryToStart(), HasSubstr("comes from Halos"));
 }
 
-TEST_P(FirstPolicyTest, AScorecardMustSayWhichDropItAllows) {
-  ASSERT_THAT(Import(), testing::StartsWith("0 "));
-  Replace("policy/policy.yaml", "limitUSD: 1", "limitUSD: 1, action: warn");
-  Write("policy/rollout.yaml", R"(apiVersion: halos.dev/v1
-kind: Rollout
-name: r
-axis: traffic
-experiment: opus-canary
-change: {alias: default}
-steps:
-  - {name: some, strategy: canary, percent: 25, gates: {scorecard: {file: c.json, variant: new}}})");
-  EXPECT_THAT(TryToStart(), HasSubstr("gates.scorecard: it allows any drop"));
-  Replace("policy/rollout.yaml", "variant: new", "variant: new, maxRegression: 0");
-  EXPECT_EQ(TryToStart(), "started");
-}
-
 TEST_P(FirstPolicyTest, AMoveAfterTheFirstStartDemandsNothing) {
   const auto own = Must(support::TestStore::OnFiles());
   std::filesystem::remove_all(own->data_dir());
