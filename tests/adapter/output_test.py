@@ -79,13 +79,15 @@ class OutputTest(unittest.TestCase):
         site = self.site
         site.runner(r"""exec >&2; case $(cat) in
             *framed*) printf '\033[31m%s\033[0m\n' ╷ '│ Error: no quota' '│ ' '│   on main.tf' ╵;;
+            *plain*) printf '%s\n' 'Error: no zone' '  with a.b,' '  on a.tf line 1' '   1: x {';;
             *traced*) set -x; echo disk is full;;
             *silent*) set -ex; true; test -e key;; esac; exit 1""", "--backoff=1h")
-        for name in ("framed", "traced", "silent"):
+        for name in ("framed", "plain", "traced", "silent"):
             site.report(site.create(name))
         table = site.client([site.halo, "get", "zones", "--reports"])
         table.wait(60)
         for row in ("framed.* False +Error: no quota ", "traced.* False +disk is full ",
+                    "plain.* False +the command exited with 1: Error: no zone ",
                     r"silent.* False +\+ test -e key "):
             self.assertRegex(site.log(table), row)
 
@@ -99,10 +101,11 @@ class OutputTest(unittest.TestCase):
                  r"a hush-\377gr\303\274n": "a ***",
                  r"b hush-gr\374n": "b ***",
                  r"c \033hush-\033]0;\007gr\303\274n": "c ***",
-                 r"d \033]hush-gr\303\274n": "d ]***"}
+                 r"d \033]hush-gr\303\274n": "d ]***",
+                 r"e \033Much-hush": "e ***"}
         runner = site.runner("".join(f"printf '{line}\\n' >&2; " for line in lines) + "false",
                              "--backoff=1h")
-        zone = site.create("zone", password="hush-grün")
+        zone = site.create("zone", password="hush-grün", token="Much-hush")
         self.assertEqual(site.message(zone).split(": ", 1)[1].split("\n"), [*lines.values()])
         self.assertEqual(self.logged(runner, zone, "stderr"), [*lines.values()])
 

@@ -59,6 +59,14 @@ TEST_F(WorkQueueTest, ResyncsGoLastAndLeaveOneWorker) {
   EXPECT_EQ(Next().id, "b");
 }
 
+TEST_F(WorkQueueTest, APauseIsConfirmedBeforeTheBacklog) {
+  queue.Observe({"z", 1, Reported::kSuccess});
+  Finish(Next().id, JobEnd::kSkipped);
+  queue.Observe({"a", 1, Reported::kNothing});
+  queue.Observe({.id = "z", .generation = 1, .reported = Reported::kSuccess, .is_paused = true});
+  EXPECT_EQ(Next().id, "z");
+}
+
 TEST_F(WorkQueueTest, OnlyANewGenerationEndsTheBackoff) {
   queue.Observe({"a", 1, Reported::kSuccess});
   Finish(Next().id, JobEnd::kFailed);

@@ -164,6 +164,8 @@ class SupervisedTest(unittest.TestCase):
         site.await_log(runner, '"leading"')
         self.assertEqual(site.message(site.create("shop")), "")
         self.assertNotIn("token file", site.log(runner))
+        self.revoke(self.token_id)
+        self.assertEqual(runner.wait(60), 1)
 
     def test_it_stays_alive_while_the_server_is_away(self):
         site = self.site

@@ -68,6 +68,7 @@ identity:
 `;
 const NOISY = `exec >&2; case $input in
   *framed*) printf '\\033[31m%s\\033[0m\\n' ╷ '│ Error: no quota' '│ ' '│   on main.tf line 3' ╵ ;;
+  *plain*) printf '%s\\n' Planning 'Error: no zone' '  on main.tf line 1' '   1: resource {' ;;
   *) set -x; echo The disk is full. ;;
 esac; exit 1`;
 
@@ -80,6 +81,7 @@ export async function TheCauseIsTheLastLineThatSaysSomething() {
   const causes = new Map();
   for (const [name, cause] of [
     ['framed', 'Error: no quota'],
+    ['plain', 'Error: no zone'],
     ['traced', 'The disk is full.'],
   ]) {
     const body = { kind, name, spec: {}, tenancy: { team: 'pay' } };

@@ -37,7 +37,8 @@ Answer Connection::Send(const char* method, const std::string& path, const JsonV
                       TextOr(answer.body, "detail", TextOr(answer.body, "error", "no details")));
   // A 401 with `Retry-After` means that the store is away. A file may yet get a better token.
   answer.has_retry_after = got->wait > engine::Duration();
-  const bool may_get_in = answer.has_retry_after || server_.token_file != nullptr;
+  const bool may_get_in =
+      answer.has_retry_after || (server_.token_file != nullptr && server_.token_file->CanChange());
   answer.is_temporary = got->status >= 500 || got->status == 408 || got->status == 429 ||
                         (got->status == 401 && may_get_in);
   answer.is_fenced = kept_.Header("X-Halo-Fenced") == "true";

@@ -61,6 +61,15 @@ void AddAsciiForms(const SecretValues& secrets, std::vector<std::string>& forms)
   }
 }
 
+// After a stray ESC, these characters are taken for a sequence, and only the rest is left to mask.
+void AddFormsAfterEscape(const SecretValues& secrets, std::vector<std::string>& forms) {
+  for (const std::string& secret : secrets) {
+    if (secret.find_first_of("78=>M\\") == 0 && secret.size() > schemas::kShortestKnownValue) {
+      forms.push_back(secret.substr(1));
+    }
+  }
+}
+
 // Of a sequence that is unknown or has no end, the text stays. It may be the start of a secret,
 // whose rest the mask would not recognize.
 std::string WithoutSequences(std::string written) {
@@ -123,6 +132,7 @@ std::vector<std::string> SecretsOfRun(const std::string& input, const SchemaOfKi
   secrets.insert(of_environment.begin(), of_environment.end());
   std::vector<std::string> forms = WithEncodings(secrets);
   AddAsciiForms(secrets, forms);
+  AddFormsAfterEscape(secrets, forms);
   return forms;
 }
 

@@ -44,7 +44,7 @@ void WorkQueue::Observe(const Observation& seen) {
     entry.is_torn_down = false;
     Restart(entry);
   } else if (seen.is_paused && !was_paused) {
-    Restart(entry);  // Somebody waits for a worker to confirm the pause.
+    Restart(entry);
   } else if (GUARD_AGAINST("adapter.lost-report", lost_success && entry.failures == 0)) {
     Schedule(entry, kFresh);
   }
@@ -290,7 +290,9 @@ void WorkQueue::Schedule(Entry& entry, Lane lane, engine::Duration wait) {
     return;
   }
   Unschedule(entry);
-  entry.due = engine::SystemClock().SinceBoot() + wait;
+  // Somebody waits for the confirmation of a pause, which runs no command and so delays nobody.
+  const bool goes_first = entry.seen.is_paused && lane == kFresh && wait == engine::Duration();
+  entry.due = goes_first ? engine::Duration() : engine::SystemClock().SinceBoot() + wait;
   Tenant& tenant = tenants_.try_emplace(entry.seen.tenant, Tenant{++turns_}).first->second;
   tenant.lanes[lane].emplace(entry.due, entry.job.id);
   changed_.SignalAll();

@@ -20,10 +20,15 @@ absl::StatusOr<std::shared_ptr<TokenFile>> TokenFile::Open(const std::string& pa
   return std::make_shared<TokenFile>(path, *std::move(token));
 }
 
+bool TokenFile::CanChange() const {
+  std::error_code ignored;
+  return !std::filesystem::is_other(path_, ignored);
+}
+
 std::string TokenFile::Read() {
   const engine::MutexLock lock(mutex_);
-  // A pipe has given its token, and opening it again would wait for another writer.
-  if (std::error_code ignored; std::filesystem::is_other(path_, ignored)) {
+  // Opening a pipe again would wait for another writer.
+  if (!CanChange()) {
     return token_;
   }
   const absl::StatusOr<std::string> token = ReadTokenFile(path_);

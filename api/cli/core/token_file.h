@@ -23,6 +23,8 @@ class TokenFile {
   // Returns the last token while the file has none, as when `>` has just emptied it. A pipe is
   // read only by Open.
   std::string Read();
+  // It is false for a pipe, which has given its token.
+  bool CanChange() const;
 
  private:
   const std::string path_;

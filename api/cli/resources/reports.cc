@@ -27,8 +27,9 @@ bool IsNotYet(const JsonValue& condition) {
 // The console's `lastLine` makes the same choice.
 std::string LastLineWithWords(const std::string& message) {
   static const RE2 word(R"([\pL\pN])");
-  // This is a trace of `set -x`, or the source code that Terraform quotes in its frame.
-  static const RE2 noise(R"(^((the command|not yet|standard error)[^:]*: )?\++ |^│  )");
+  // This is a trace of `set -x`, or the source code that Terraform quotes, with a frame or without.
+  static const RE2 noise(R"(^((the command|not yet|standard error)[^:]*: )?\++ |^│  )"
+                         R"(|^ +(with \S+,$|on \S+ line \d|\d+: ))");
   static const RE2 frame("^│ ");
   std::string summary = message.substr(message.rfind('\n') + 1);
   std::istringstream lines(message);

@@ -29,7 +29,8 @@ export const capital = (text) => text.charAt(0).toUpperCase() + text.slice(1);
 /** @param {string} text */
 export const sentence = (text) => capital(text).replace(/[^.?]$/, '$&.');
 
-const NOISE = /^((the command|not yet|standard error)[^:]*: )?\++ |^│ {2}/;
+const NOISE =
+  /^((the command|not yet|standard error)[^:]*: )?\++ |^│ {2}|^ +(with \S+,$|on \S+ line \d|\d+: )/;
 /** The last line with a word, but no trace of `set -x` and no code that Terraform quotes. */
 export function lastLine(text = '') {
   const lines = text.trimEnd().split('\n');

@@ -54,10 +54,7 @@ const sessionPart = ({ logins, revokedAt, revokedBy, error }) =>
       {
         otherwise: error
           ? empty('The logins could not be read.', error)
-          : empty(
-              'The audit log shows no live session.',
-              'A login appears here until it expires.',
-            ),
+          : empty('The audit log shows no live session.', 'A login appears here until it expires.'),
       },
     ),
   );
