@@ -1,5 +1,6 @@
 #include "api/main/doctor_values.h"
 
+#include <filesystem>
 #include <sstream>
 
 #include <re2/re2.h>
@@ -11,6 +12,7 @@
 #include "api/common/text_file.h"
 #include "api/control/audit/export/config.h"
 #include "api/control/shared/portal.h"
+#include "api/main/variables.h"
 #include "api/policy/proposals/process.h"
 #include "api/spec_schema/yaml.h"
 #include "engine/base/disk.h"
@@ -23,6 +25,10 @@ namespace {
 // The chart's error has one line for each value, and Helm frames those lines with words of its own.
 void AskChart(DoctorConfig& config) {
   static const RE2 frame(R"(^(Error: (execution error at \S+ )?|Use --debug.*|halo:$|- ))");
+  if (std::error_code error; !std::filesystem::exists(config.chart, error)) {
+    config.refusals.push_back(config.chart + " does not exist; give Halo's chart in --chart");
+    return;
+  }
   std::string errors;
   const auto rendered = proposals::RunProgram(
       ".", {"helm", "template", "--is-upgrade", "--values", config.values_file, "--", config.chart},
@@ -56,7 +62,7 @@ absl::Status InspectSection(const JsonValue& values, const std::string& key,
   const std::string path = "/proc/self/fd/" + std::to_string(file.get());
   std::istringstream lines(Substitute(engine::MessageOf(read(path)), {{path + ": ", ""}}));
   // Only the pods have the files that a section names.
-  static const RE2 of_pods("[Ff]ile");
+  static const RE2 of_pods("cannot (be read|read|load)");
   for (std::string line; std::getline(lines, line);) {
     (RE2::PartialMatch(line, of_pods) ? config.doubts : config.refusals)
         .push_back(config.values_file + ": " + key + ": " + line);
@@ -68,6 +74,16 @@ absl::Status InspectPassedSections(DoctorConfig& config) {
   ASSIGN_OR_RETURN(const std::string text, ReadTextFile(config.values_file));
   ASSIGN_OR_RETURN(const JsonValue values, JsonOfYaml(text));
   std::ranges::copy(NamesAt(values, "server.args"), std::back_inserter(config.server_flags));
+  for (const JsonValue& variable : ListAt(values, "server.extraEnv")) {
+    // An audit sink may have its secret in a variable of any name.
+    const std::string name = TextAt(variable, "name");
+    if (const absl::Status known = CheckVariables({{name, "set"}});
+        !known.ok() &&
+        CanonicalJson(ValueAt(values, "server.audit")).find(name) == std::string::npos) {
+      config.refusals.push_back(config.values_file +
+                                ": server.extraEnv: " + engine::MessageOf(known));
+    }
+  }
   const auto read_portal = [](const std::string& path) { return LoadPortal(path).status(); };
   const auto read_audit = [](const std::string& path) {
     const auto any_secret = [](std::string_view /*variable*/) { return std::string(64, 'x'); };

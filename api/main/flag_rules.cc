@@ -70,8 +70,8 @@ std::vector<FlagRule> FlagRules(const Settings& settings, const ServeConfig& con
   static constexpr char kDurable[] = "needs --data-dir or --database-url-file, not --memory";
   static constexpr char kDevUser[] = "needs --dev-insecure-user";
   static constexpr char kNotForPortal[] =
-      "does not apply to the portal's policyRepoDir; set forge and forgeTokenFile in the portal "
-      "file too";
+      "does not apply to the portal's policyRepoDir; set forge, forgeURL and forgeTokenFile in "
+      "the portal file too";
   return {
       {"killswitch-key-file", has("gateway-token-file") || has("gateway-killswitch-token-file"),
        "needs --gateway-token-file or --gateway-killswitch-token-file"},

@@ -110,8 +110,10 @@ class ChartHalosKeysTest(unittest.TestCase):
 
         bad = {"server": {"saml": {"existingSecret": "idp"}, "retension": 1,
                           "args": ["--api-rate-limit=5"], "audit": {"exports": {}},
-                          "portal": {"registy": "a", "pubKeyFile": "/only/in/the/pod"}}}
-        names = ("server.retension", "server.saml", "registy", "exports", "--api-rate-limit")
+                          "extraEnv": [{"name": "HALO_FOO", "value": "1"}],
+                          "portal": {"profile": "a", "pubKeyFile": "/only/in/the/pod"}}}
+        names = ("server.retension", "server.saml", "HALO_FOO", "profile", "exports",
+                 "--api-rate-limit")
         for version in HELM_VERSIONS:
             self.assertEqual(failures({}, version), [])
             found = failures(bad, version)
@@ -154,6 +156,8 @@ class ChartHalosKeysTest(unittest.TestCase):
                   "--service-token-max-ttl=6h"}),
                 ("server.session.ttl=8h,server.session.idleTimeout=0s",
                  {"--session-ttl=8h", "--session-idle-timeout=0"}),
+                ("server.session.idleTimeout=0", {"--session-idle-timeout=0"}),
+                ("server.auditSigning.checkpointInterval=1m", set()),
                 ("server.auditSigning.keyURI=file:///a.pem,"
                  "server.auditSigning.checkpointInterval=1m",
                  {"--audit-signing-key-file=/a.pem", "--audit-checkpoint-interval=1m"}),
@@ -165,6 +169,10 @@ class ChartHalosKeysTest(unittest.TestCase):
                  {"--forge=gitlab", token}),
                 (f"{gitlab},policy.gitSync.repo=https://git.example.com/gitlab/p.git", set())]:
             self.assertEqual(flags_of(with_set(settings)) - plain, flags, settings)
+
+    def test_a_service_that_is_open_to_the_outside_has_no_metrics(self):
+        self.assertEqual(flags_of(render(flags=("--set=server.service.type=LoadBalancer",)))
+                         - flags_of(render()), {"--metrics-on-main-listener=false"})
 
     def test_a_value_that_the_server_could_not_obey_is_refused(self):
         given = {"server.retention.devices": "30m", "server.retention.audit": "700h",

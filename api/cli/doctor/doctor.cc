@@ -56,8 +56,10 @@ void JudgeConfig(const DoctorConfig& config, Findings& findings) {
   }
   for (const std::string& doubt : config.doubts) {
     findings.Warn("config", doubt,
-                  "Correct it, unless the server has other files, variables or flags. Give its "
-                  "flags after `--`.");
+                  config.values_file.empty()
+                      ? "Correct it, unless the server has other files, variables or flags. Give "
+                        "its flags after `--`."
+                      : "Ignore it if the pod has what is missing here, such as a mounted file.");
   }
   if (!config.values_file.empty()) {
     findings.Ok("config", "the chart accepts " + config.values_file);

@@ -75,6 +75,10 @@ void CheckAuditConfig(const std::string& path, Findings& findings) {
     return;
   }
   findings.Ok("sinks", absl::StrFormat("%s names %d sinks", path, config->sinks.size()));
+  if (config->rotates) {
+    findings.Warn("sinks", "the rotation in " + path + " has no effect",
+                  "Remove it. --retention-audit removes old entries without any rotation.");
+  }
   for (const SinkConfig& sink : config->sinks) {
     if (!sink.cert_file.empty()) {
       CheckCertificateFile(sink.cert_file, findings);

@@ -111,7 +111,8 @@ absl::Status SignedChain::CompareWithHeadsIn(const std::string& path) {
 absl::Status SignedChain::CheckHead(const ExportedEntry& entry, const SignedHead& head) {
   const auto has_signed = [&head](const Ed25519Key& key) { return head.IsSignedBy(key); };
   if (!keys_.empty() && std::ranges::none_of(keys_, has_signed)) {
-    return BadEntry(entry.seq, "no given key verifies its signature; it names " + head.key_id);
+    return BadEntry(entry.seq, "no given key verifies its signature; it names " + head.key_id +
+                                   ", so add a --public-key-file for that key");
   }
   // The checkpoint follows the head that it signs, so a whole chain goes beyond that head.
   if (!GUARD("heads.cut-off", head.seq < last_)) {

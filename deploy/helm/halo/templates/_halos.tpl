@@ -24,7 +24,7 @@ refused by name. Where Halo has a key of its own for the same thing, and that ke
   {{- $from := dict -}}{{- $to := dict -}}
   {{- include "halo.locate" (list $h $key $from) -}}
   {{- include "halo.locate" (list $h (default $key $rule.own) $to) -}}
-  {{- $value := get $from.map $from.key -}}
+  {{- $value := get $from.map $from.key | include "halo.text" -}}
   {{- $_ := unset $from.map $from.key -}}
   {{- if and $value (not (include "halo.lasts" (list $value $rule.default))) -}}
     {{- $seconds := include "halo.seconds" $value | int -}}

@@ -59,7 +59,9 @@ retention-retired-sinks: {{ join "," .retiredSinks | quote }}
 session-ttl: {{ toJson $s.session.ttl }}
 session-idle-timeout: {{ toJson $s.session.idleTimeout }}
 service-token-max-ttl: {{ toJson $s.serviceTokens.maxTTL }}
+{{- if or .auditKeyFile .halo.auditSigningKey.existingSecret (include "halo.isPassed" (list $s "audit-signing-key-file")) (include "halo.isPassed" (list $s "audit-signing-key-uri")) }}
 audit-checkpoint-interval: {{ toJson $s.auditSigning.checkpointInterval }}
+{{- end }}
 {{- with .auditKeyFile }}
 audit-signing-key-file: {{ quote . }}
 {{- end }}
@@ -74,7 +76,7 @@ policy-dir: {{ print "/policy/current/" (include "halo.text" $s.policySubdir) | 
 {{- if include "halo.portal" . }}
 portal-config: /etc/halos/portal.json
 {{- end }}
-{{- if $s.ingress.enabled }}
+{{- if or $s.ingress.enabled (and (not .isHyperfleet) (has $s.service.type (list "LoadBalancer" "NodePort"))) }}
 metrics-on-main-listener: "false"
 {{- end }}
 {{- if $s.audit }}
