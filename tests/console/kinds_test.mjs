@@ -23,7 +23,7 @@ const database = (size) =>
 export async function AnAdminPreviewsEachChangeOfAKind() {
   const server = await new Server('--data-dir=data').start();
   const tab = await open(server, undefined, 'resources');
-  tab.expected = /401|404|409/;
+  tab.expected = /400|401|404|409/;
   await server.call('kinds/Queue', { kind: 'Queue', plural: 'queues' }, bearer(TOKEN), 'PUT');
   await tab.sees('Queues', '.tabs');
   await tab.follow('Kinds');
@@ -47,6 +47,9 @@ export async function AnAdminPreviewsEachChangeOfAKind() {
   await tab.fill('Definition', database({ maximum: 10, 'x-kubernetes-validations': rules }));
   await tab.press('Preview');
   await tab.sees(/self != 'none'/, 'dialog');
+  rules.pop();
+  await tab.fill('Definition', database({ maximum: 10, 'x-kubernetes-validations': rules }));
+  await tab.press('Preview');
   await tab.sees(/refuses 1 stored resource.*orders/, 'dialog');
   assert.equal((await server.call('kinds/Database')).schema.properties.size.maximum, undefined);
   await tab.assertLooksRight('kinds-preview');
