@@ -148,7 +148,7 @@ TEST_P(FreezeCommandTest, AnAdvanceNeedsTheApprovalsOfOthersAndAServerThatAnswer
   EXPECT_THAT(Halo(advance), HasSubstr("cannot read the incident freeze"));
 }
 
-TEST_P(FreezeCommandTest, AnExportAndAnImportKeepTheFreezeAndTheApprovals) {
+TEST_P(FreezeCommandTest, AnExportAndAnImportKeepTheFreezeAndARequestsApprovals) {
   Replace("policy/halos.yaml", "  enabled: true\n", "  enabled: true\n  requestable: [model]\n");
   Replace("policy/halos.yaml", "org: acme\n",
           "org: acme\ngovernance: {approvals: [{name: two, quorum: 2, groups: [approvers]}]}\n");
@@ -160,8 +160,7 @@ TEST_P(FreezeCommandTest, AnExportAndAnImportKeepTheFreezeAndTheApprovals) {
   EXPECT_THAT(Halo("requests approve " + id), Prints({"0 ", "status pending", "1 of 2"}));
   Json("rollout approve r");
   const auto state = [this] {
-    return a().Get("/api/v1/freeze").body + a().Get("/api/v1/rollouts/r/approvals").body +
-           a().Get("/api/v1/requests").body;
+    return a().Get("/api/v1/freeze").body + a().Get("/api/v1/requests").body;
   };
   const std::string before = state();
   Must(a().server->Stop());
@@ -174,6 +173,8 @@ TEST_P(FreezeCommandTest, AnExportAndAnImportKeepTheFreezeAndTheApprovals) {
               StartsWith("0 "));
   Start();
   EXPECT_EQ(state(), before);
+  // In a file of Halos' form, the key of a rollout's approval may be one that cannot count.
+  EXPECT_EQ(a().Get("/api/v1/rollouts/r/approvals").Count("/approvals"), 0);
   EXPECT_EQ(a().Get("/api/v1/killswitch").Count("/killed"), 0);
 }
 

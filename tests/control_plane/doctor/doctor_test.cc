@@ -173,7 +173,8 @@ TEST_P(DoctorOnFilesTest, AnOlderOrRefusedPolicyIsNamed) {
               HasSubstr("have different policies"));
   Write("policy/broken.yaml", "kind: [");
   EXPECT_THAT(Check({}, {"HALO_POLICY_DIR=" + PathOf("policy")}),
-              StartsWith("1 fail policy a server would refuse"));
+              testing::AllOf(StartsWith("1 fail policy broken.yaml:1: error: invalid YAML"),
+                             HasSubstr("fail policy a server would refuse")));
   EXPECT_TRUE(Eventually([&] {
     return Check({"--server", a().server->url()}).find("serves an older policy") !=
            std::string::npos;

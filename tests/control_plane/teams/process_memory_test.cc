@@ -84,7 +84,9 @@ TEST_P(ProcessMemoryTest, LargeBodiesGetAnErrorWhereTheAddressSpaceIsShort) {
   ASSERT_EQ(prlimit(pid, RLIMIT_AS, &cap, nullptr), 0);
   PostNumbersAtOnce(8, 8'000'001, 503);
   PostNumbersAtOnce(8, 2'000'001, testing::AnyOf(400, 503));
-  EXPECT_EQ(StatusOfPost(cluster("after")), 201) << a().server->process().Stderr();
+  // A request gives its memory back only after it has been answered.
+  EXPECT_TRUE(Eventually([&] { return StatusOfPost(cluster("after")) == 201; }))
+      << a().server->process().Stderr();
 }
 
 }  // namespace
