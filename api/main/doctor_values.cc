@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <sstream>
 
+#include <absl/strings/str_format.h>
 #include <re2/re2.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -65,7 +66,7 @@ absl::Status InspectSection(const JsonValue& values, const std::string& key,
   static const RE2 of_pods("cannot (be read|read|load)");
   for (std::string line; std::getline(lines, line);) {
     (RE2::PartialMatch(line, of_pods) ? config.doubts : config.refusals)
-        .push_back(config.values_file + ": " + key + ": " + line);
+        .push_back(absl::StrFormat("%s: %s: %s", config.values_file, key, line));
   }
   return absl::OkStatus();
 }
@@ -80,8 +81,8 @@ absl::Status InspectPassedSections(DoctorConfig& config) {
     if (const absl::Status known = CheckVariables({{name, "set"}});
         !known.ok() &&
         CanonicalJson(ValueAt(values, "server.audit")).find(name) == std::string::npos) {
-      config.refusals.push_back(config.values_file +
-                                ": server.extraEnv: " + engine::MessageOf(known));
+      config.refusals.push_back(
+          absl::StrFormat("%s: server.extraEnv: %s", config.values_file, engine::MessageOf(known)));
     }
   }
   const auto read_portal = [](const std::string& path) { return LoadPortal(path).status(); };

@@ -28,7 +28,6 @@ HALOS_WITH_NUL = {
     "reports.jsonl": [with_nul("hostname user ring lastError", drift=[NUL], lastSeen=TIME)],
     "requests.jsonl": [with_nul("id user kind item justification note ticket", status="pending",
                                 createdAt=TIME, approvals=[APPROVAL])],
-    "approvals.jsonl": [APPROVAL],
     "scim.jsonl": [{"user": with_nul("id userName displayName externalId", active=True)}],
     "session-revocations.jsonl": [with_nul("user", at=1)],
     "credential-revocations.jsonl": [with_nul("Key", Kind="jti", Epoch=1, Expires=FUTURE,

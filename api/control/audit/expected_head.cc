@@ -27,8 +27,9 @@ bool ListsRedactions(std::string_view payload) {
          !entry->what.details[projections::kRedactedDetail].empty();
 }
 
-// These are seqs, or zero as long as there is no such entry.
 struct HeadSearch {
+  std::string_view hash;
+  // These are seqs, or zero as long as there is no such entry.
   std::uint64_t found = 0;
   std::uint64_t newest_voucher = 0;
 };
@@ -37,8 +38,7 @@ struct HeadSearch {
 // The rows are unchecked: an equal hash proves itself, and a damaged entry must not keep the server
 // from starting, or it would stop kills.
 absl::Status SearchForHead(engine::Journal& journal, engine::StreamId audit, std::uint64_t first,
-                           std::uint64_t last, std::string_view hash, engine::Deadline deadline,
-                           HeadSearch& search) {
+                           std::uint64_t last, engine::Deadline deadline, HeadSearch& search) {
   while (first <= last) {
     ASSIGN_OR_RETURN(const std::vector<engine::Record> rows,
                      engine::ReadUncheckedRows(journal, audit, engine::Position{first},
@@ -47,7 +47,7 @@ absl::Status SearchForHead(engine::Journal& journal, engine::StreamId audit, std
       break;
     }
     for (const engine::Record& row : rows) {
-      if (engine::AuditHash(row.payload.view()) == hash) {
+      if (engine::AuditHash(row.payload.view()) == search.hash) {
         search.found = Raw(row.position);
       }
       if (ListsRedactions(row.payload.view())) {
@@ -69,11 +69,11 @@ absl::Status FindAuditEntry(engine::Journal& journal, engine::StreamId audit, st
   const std::uint64_t total = last;
   const std::uint64_t oldest =
       std::max<std::uint64_t>(tail == tails.end() ? 0 : Raw(tail->floor.position), 1);
-  HeadSearch search;
+  HeadSearch search{hash};
   while (last >= oldest) {
     const std::uint64_t first =
         last - oldest >= kEntriesAtOnce ? last - kEntriesAtOnce + 1 : oldest;
-    RETURN_IF_ERROR(SearchForHead(journal, audit, first, last, hash, deadline, search));
+    RETURN_IF_ERROR(SearchForHead(journal, audit, first, last, deadline, search));
     if (search.found > 0) {
       // Whoever can append such an entry can edit the entries before the expected one.
       return GUARD("redaction.expected-head", search.newest_voucher <= search.found)
