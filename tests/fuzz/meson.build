@@ -31,6 +31,7 @@ fuzzed_parts = {
     'control/kills': ['kill_room'],
     'control/controller': ['actions', 'records'],
     'control/service_tokens': ['token'],
+    'control/tokens': ['halos_exchanges'],
     'policy/evidence': ['report', 'verdicts_file'],
     'policy/rollouts': ['rollout', 'state'],
   },
