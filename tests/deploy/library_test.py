@@ -39,7 +39,7 @@ class LibraryTest(unittest.TestCase):
         folder = SCRATCH / "ledger"
         folder.mkdir()
         (folder / "ledger.cc").write_text(block("docs/library/embedding.md", "cpp"))
-        (folder / "CMakeLists.txt").write_text(block("docs/library/building.md", "cmake"))
+        (folder / "CMakeLists.txt").write_text(block("docs/library/embedding.md", "cmake"))
         settings = "".join(re.findall(r"export .*\n", self.printed))
         run("bash", "-ec", settings + "pkg-config --exists halo-engine-disk\n"
             "cmake -B build\ncmake --build build", cwd=folder)

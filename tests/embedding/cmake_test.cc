@@ -10,7 +10,7 @@ TEST_F(EmbeddingTest, ProgramBuildsWithCMakeFromAMovedPrefix) {
   Shell(R"sh(
     unset PKG_CONFIG_PATH
     block cpp >ledger.cc
-    page=$building block cmake >CMakeLists.txt
+    block cmake >CMakeLists.txt
     prefix=$PWD/root
     cmake -B build -G Ninja -DCMAKE_PREFIX_PATH="$prefix"
     cmake --build build

@@ -18,7 +18,7 @@ namespace embedding {
 inline constexpr char kShellPrelude[] = R"sh(
   set -euo pipefail
   page=$SOURCE/docs/library/embedding.md
-  building=$SOURCE/docs/library/building.md
+  building=$SOURCE/docs/reference/library-build.md
   export PKG_CONFIG_PATH=$(find "$PWD" -name halo-engine.pc -printf %h:)${PKG_CONFIG_PATH:-}
   block() { sed -n '/^```'"$1"'$/,${/^```$/q;/^```/!p}' "$page"; }
 )sh";

@@ -1,4 +1,4 @@
-// The program of docs/library/on-disk.md builds from the installed library, and only it needs
+// The program of docs/library/scaling.md builds from the installed library, and only it needs
 // RocksDB.
 
 #include "tests/embedding/fixture.h"
@@ -6,7 +6,10 @@
 namespace embedding {
 namespace {
 
-constexpr char kOnDiskPage[] = "page=$SOURCE/docs/library/on-disk.md\n";
+constexpr char kOnDiskPage[] = R"sh(
+  page=section.md
+  sed '1,/^## Tables larger than memory/d' "$SOURCE/docs/library/scaling.md" >$page
+)sh";
 
 TEST_F(EmbeddingTest, TheProgramWithATableOnDiskPrintsWhatItsPageSays) {
   Install();

@@ -27,6 +27,11 @@ def page(name: str) -> str:
     return (ROOT / "docs" / name).read_text()
 
 
+def library_pages() -> list[pathlib.Path]:
+    """The library's guides, and its pages for look-up that are written by hand."""
+    return sorted([*ROOT.glob("docs/library/*.md"), *ROOT.glob("docs/reference/library-*.md")])
+
+
 def section(text: str, heading: str) -> str:
     """The text from a heading, such as `## Files`, to the next one of its level or above."""
     level = heading.index(" ")

@@ -6,7 +6,7 @@ import shutil
 import textwrap
 import unittest
 
-from reader import ROOT, Reader, Step, fenced, section, steps
+from reader import ROOT, Reader, Step, fenced, library_pages, section, steps
 
 README = (ROOT / "README.md").read_text()
 # This project builds the server by copying the one under test.
@@ -19,17 +19,18 @@ COPYING_TARGET = """custom_target(output: 'halo-server',
 
 # A page's other blocks than `cpp` and output. These tests take one block of each language.
 SINGLE_BLOCKS = {
-    "building.md": ["cmake", "ini", "meson"],  # embedding, subproject
-    "embedding.md": ["sh"],  # embedding
-    "flatbuffers.md": ["fbs"],  # library_pages
-    "on-disk.md": ["sh", "cmake"],  # embedding
+    "embedding.md": ["sh", "cmake"],  # embedding
+    "library-build.md": ["ini", "meson"],  # embedding, subproject
+    "modelling.md": ["fbs"],  # library_pages
+    "scaling.md": ["sh", "cmake"],  # embedding
 }
 # These tests take every block of the languages.
 ALL_BLOCKS = {
-    "moving.md": ["sh"],  # library_tools
+    "deploying.md": ["sh"],  # library_pages
+    "library-sql-states.md": ["sh"],  # library_pages
+    "library-tools.md": ["sh"],  # library_tools
     "orders.md": ["sh", "fbs"],  # library_pages
-    "sql-states.md": ["sh"],  # library_pages
-    "tools.md": ["sh"],  # library_tools
+    "running.md": ["sh"],  # library_tools
 }
 
 
@@ -56,7 +57,7 @@ class ReadmeCodeTest(unittest.TestCase):
             self.assertTrue(any((reader.folder / "halo-data").iterdir()))
 
     def test_the_librarys_pages_have_no_block_that_the_tests_pass_over(self):
-        for path in (ROOT / "docs/library").glob("*.md"):
+        for path in library_pages():
             run = ["cpp", "text", *ALL_BLOCKS.get(path.name, [])]
             languages = re.findall(r"(?m)^ *```(\S+)", path.read_text())
             self.assertEqual([language for language in languages if language not in run],

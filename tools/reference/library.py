@@ -12,14 +12,14 @@ from collections.abc import Iterator
 HEAD = """\
 # The library's reference
 
-This page has the declarations of [the public headers](../library/building.md#public-headers), with
+This page has the declarations of [the public headers](library-build.md#public-headers), with
 their comments. `./dev openapi` generates it from the headers. All names are in the namespace
 `engine`, unless a section names another one. [The first program](../library/embedding.md) is the
 place to begin.
 
 The headers also declare types that only Halo's own templates need. So
 [the promise of compatibility](../operate/upgrading.md#what-stays-compatible) covers the names that
-the library's guides show, and not everything on this page.
+the library's guides and [its cases](library-cases.md) show, and not everything on this page.
 """
 # The order in which a reader needs them. The other headers follow.
 FIRST = ["store.h", "table.h", "reader.h", "read_models.h"]

@@ -1,4 +1,4 @@
-"""Each block of `cpp` in the library's guides runs inside the ledger, and prints what is shown."""
+"""Each block of `cpp` in the library's pages runs inside the ledger, and prints what is shown."""
 
 import contextlib
 import os
@@ -12,7 +12,7 @@ import unittest
 from installed import install
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "manual"))
-from reader import ROOT, fenced, matches, scratch  # noqa: E402
+from reader import ROOT, fenced, library_pages, matches, scratch  # noqa: E402
 
 HEADERS = ("csignal latch thread utility boost/asio.hpp engine/asio.h engine/flat.h "
            "engine/importer.h engine/matchers.h engine/on_disk.h engine/past.h "
@@ -22,7 +22,7 @@ IS_GLOBAL = re.compile(r"(?m)^(template|boost::asio::awaitable)")
 
 def fragments():
     """Yields each block's page, its code, and the block of `text` after it, if there is one."""
-    for path in sorted((ROOT / "docs/library").glob("*.md")):
+    for path in library_pages():
         blocks = [] if path.name == "orders.md" else fenced(path.read_text())
         for (language, code), (following, shown) in zip(blocks, [*blocks[1:], ("", "")]):
             # The whole programs, and the excerpts of orders.md, have tests of their own.
@@ -49,7 +49,7 @@ class FragmentsTest(unittest.TestCase):
         self.assertGreater(len(found), 20)
         (home / "fragments.cc").write_text(program([code for _, code, _ in found]))
         (home / "payments.fbs").write_text(
-            dict(fenced((ROOT / "docs/library/flatbuffers.md").read_text()))["fbs"])
+            dict(fenced((ROOT / "docs/library/modelling.md").read_text()))["fbs"])
         packages = next(install(home).rglob("halo-engine.pc")).parent
         subprocess.run(
             ["bash", "-ec", "flatc --cpp --gen-object-api --reflect-names payments.fbs; "

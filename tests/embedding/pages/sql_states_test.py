@@ -1,4 +1,4 @@
-"""The program of docs/library/sql-states.md keeps its table equal to the store's states."""
+"""The program of docs/reference/library-sql-states.md keeps its table equal to the states."""
 
 import collections
 import contextlib
@@ -16,7 +16,7 @@ from installed import install
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "manual"))
 from reader import Reader, Step, fenced, page, programs, steps, until  # noqa: E402
 
-PAGE = page("library/sql-states.md")
+PAGE = page("reference/library-sql-states.md")
 # The test shortens two waits, and lets one program play two releases and a leader that freezes.
 SETTINGS = {
     "std::chrono::seconds(10)": 'std::chrono::milliseconds(Setting("CHECK_MS", 10000))',

@@ -232,7 +232,7 @@ class PageTest(unittest.TestCase):
             reader.follow(Step(*map(textwrap.dedent, step)))
 
     def test_the_commands_of_the_tools_page_work_as_they_stand(self):
-        self.follow("library/tools.md")
+        self.follow("reference/library-tools.md")
 
-    def test_the_commands_of_the_moving_page_work_as_they_stand(self):
-        self.follow("library/moving.md")
+    def test_the_commands_of_the_running_page_work_as_they_stand(self):
+        self.follow("library/running.md")
