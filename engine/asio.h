@@ -1,5 +1,5 @@
 // The calls of a Store (engine/store.h) as asynchronous operations of Boost.Asio 1.81 or newer.
-// Only programs that include this header need Boost. docs/library/callbacks.md is its manual.
+// Only programs that include this header need Boost. docs/library/store.md is its manual.
 //
 // Each function takes a completion token last, and returns an awaitable without one. The handler
 // runs exactly once, on its own executor, which has work until then. Stop the store before you

@@ -319,7 +319,9 @@ struct Service {
 //
 // After a signal it waits for the requests in flight, stops the store, sends the last answers, and
 // destroys the jobs and the store. Store::Open cannot be stopped, so a signal during `open` ends
-// the process at once, with the status 0. Fails as Listen, `open` or a job's start does.
+// the process at once, with the status 0. Fails as Listen, `open` or a job's start does. Requests
+// that still wait for the store when it stops get 503 or 504. If the database is unreachable,
+// stopping takes about two seconds.
 inline absl::Status Run(const Service& service) {
   if (!service.open || !service.handler) {
     return absl::InvalidArgumentError("a service needs the functions `open` and `handler`");

@@ -1,5 +1,5 @@
 // The hook StoreOptions::on_call (engine/store.h) learns when each call begins and how it ends, so
-// it can make a span or a line of a log. docs/library/running.md is its manual.
+// it can make a span or a line of a log. docs/reference/library-metrics.md has an example.
 
 #pragma once
 

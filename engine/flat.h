@@ -1,5 +1,8 @@
 // Tables whose events or states are FlatBuffers. Only programs that include this header need that
-// library. docs/library/flatbuffers.md is its manual.
+// library. docs/library/modelling.md is its manual.
+//
+// Verifying proves that the bytes are safe to read, and not that they were written as this type. A
+// record is aligned to 8 bytes, so do not use `force_align` above that.
 
 #pragma once
 
@@ -100,7 +103,8 @@ struct FlatPayloads {
 
 // Returns the codec of a state that is an object of `flatc --gen-object-api`, such as BookingT. It
 // verifies what it loads. Two states are equal if their bytes are, so it needs no `--gen-compare`.
-// It keeps the other members of `codec`, as in `FlatCodec<BookingT>({.version = 2})`.
+// It keeps the other members of `codec`, as in `FlatCodec<BookingT>({.version = 2})`. The same
+// braces take `reuse_across_builds`.
 template <class Object>
 StateCodec<Object> FlatCodec(StateCodec<Object> codec = {}) {
   static_assert(std::derived_from<Object, flatbuffers::NativeTable>,

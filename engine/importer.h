@@ -1,5 +1,5 @@
 // Importer fills an empty store with the history of another system, at its original times.
-// docs/library/moving.md is its manual.
+// docs/library/past.md is its manual.
 
 #pragma once
 
@@ -14,6 +14,11 @@ namespace engine::inline libhalo {
 
 // One thread. Its calls block. After any error, all later calls fail with it. Nobody sees anything
 // before Commit, and without that the store stays empty.
+//
+// It has the tables in memory, unless you give it `on_disk`, and always keeps each key there. On
+// Postgres an import is one transaction. An error of the database can show many writes later, or
+// only in Commit, and a frozen database fails the call after a limit of silence
+// (docs/reference/limits.md).
 class Importer {
  public:
   // Takes what Store::Open takes. Of the options, only `migrate`, `postgres` and `on_disk` with its

@@ -46,7 +46,9 @@ struct JobOptions {
   // Each key's stay in order, and so do those without a key. The function must be thread-safe then.
   int parallel_keys = 1;
   // It is stored with the changes of SubscribeAsLeader and RunWhenDue, as WriteOptions::metadata
-  // is.
+  // is. These names replace those of the event, whose others follow as far as they fit. The name
+  // `cause` has the event, or a timer's lease, such as `expire/by-expiry`. Without this option, a
+  // timer's changes have no metadata, and nor has the reaction to an event without any.
   Metadata metadata = {};
 };
 

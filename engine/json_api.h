@@ -24,6 +24,7 @@ struct Call {
   const std::string& operator[](const std::string& name) const { return arguments.at(name); }
 
   // These two return a member of the body, or fail with kInvalidArgument and say what it must be.
+  // Members that the route does not ask for are ignored.
   absl::StatusOr<std::string> Text(const std::string& name, std::size_t max_bytes) const {
     const boost::json::string* text = body.contains(name) ? body.at(name).if_string() : nullptr;
     if (text == nullptr || text->empty() || text->size() > max_bytes || !IsLineOfText(*text)) {

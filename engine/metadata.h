@@ -1,4 +1,8 @@
-// Metadata says who made a write, and why. docs/library/metadata.md is its manual.
+// Metadata says who made a write, and why. docs/library/past.md is its manual.
+//
+// A program that does not declare Store::MetadataLog() sees none, and its jobs pass none on.
+// Reading it takes a few more queries for a subscriber's page, and up to a few for each record of a
+// history.
 
 #pragma once
 

@@ -18,7 +18,8 @@ class PastStore {
  public:
   // Replays a directory or a Postgres up to `point`, while programs may be using it. It writes
   // nothing. A stream that the store lacks is empty. Of the options, only `postgres`, `clock`,
-  // `stops_only_bad_keys` and `on_disk` with its `snapshot_dir` count.
+  // `stops_only_bad_keys` and `on_disk` with its `snapshot_dir` count. It cannot prove that its
+  // server is still the primary, so name the new one after a failover.
   //
   // Fails as Store::Open does, and with kNotFound if there is no store.
   static absl::StatusOr<PastStore> Open(const std::string& where, std::vector<Stream> streams,

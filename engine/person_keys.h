@@ -33,7 +33,9 @@ class PersonKeys : public StateTable<std::string> {
                                                   std::string_view sealed) const;
 
   // Returns the change that erases a person, so that a decision can guard and announce it. The
-  // store purges the key within seconds. Store::Erase (engine/store.h) also waits for that.
+  // store purges the key within seconds. Store::Erase (engine/store.h) also waits for that. If all
+  // processes end first, the next start purges it. Any other removal from this table counts as
+  // an erasure too.
   Change Erase(std::string person) const { return Remove(std::move(person)); }
 
  private:

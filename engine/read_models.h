@@ -40,7 +40,8 @@ struct Keys {
   std::vector<std::string> all;
 };
 
-// Finds a table's rows by keys that follow from their states.
+// Finds a table's rows by keys that follow from their states. It covers one table, which cannot be
+// a derived one.
 template <class State>
 class Index : public Stream {
  public:
@@ -77,7 +78,8 @@ struct UniqueOptions {
 
 // A write that gives a row a key of another row fails with kAlreadyExists. While a process that
 // declares the index runs, and for 20 seconds more, the puts of other processes into the table fail
-// with kUnavailable. Rows that clash already are all kept, and Store::Health names them.
+// with kUnavailable. Rows that clash already are all kept, and Store::Health names them. One write
+// may move a key from one row to another.
 template <class State>
 class UniqueIndex : public Index<State> {
  public:
@@ -140,6 +142,8 @@ bool IsKeyTaken(const Stream& index, const absl::Status& status);
 absl::Status RemoveRow();
 
 // Folds the events of an EventTable or an EventLog again, under other keys. Read it like any table.
+// With a snapshot_dir it needs a codec, and the first start after you have added it replays the
+// journal.
 template <class State>
 class DerivedTable : public Table<State> {
  public:

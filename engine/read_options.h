@@ -23,7 +23,8 @@ struct ReadOptions {
 struct HistoryOptions {
   std::size_t limit = SIZE_MAX;
   // Whether the newest record comes first. Otherwise a page can cost as much as all the key's later
-  // records.
+  // records. So can a first page with `until`. Other descending pages cost the same however long
+  // the history is.
   bool descending = false;
   // For the next page, set this to Checkpoint::After the last record of this one.
   std::optional<Checkpoint> after = {};

@@ -58,7 +58,8 @@ class Reader {
     return state == nullptr ? State() : *state;
   }
   // Calls `visit(std::string_view key, const State&)` for each key with the prefix, in byte order.
-  // It treats an absl::Status as Scan does, and ignores any other result.
+  // It treats an absl::Status as Scan does, and ignores any other result. It has no
+  // Range::forgets_rows.
   template <class State, class Visit>
   auto ForEach(const Table<State>& table, std::string_view prefix, Visit visit) const {
     const auto visit_any = [&visit](std::string_view key, const State& state) {

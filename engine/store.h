@@ -56,7 +56,8 @@ struct StoreOptions {
   // Compaction pauses after downtime or a jump of the clock, unless this is the current time.
   std::optional<Timestamp> confirmed_time = {};
   // A directory of this process alone, whose snapshots shorten the next Open of the same build, and
-  // name the store. Every table then needs a StateCodec, and states that can be compared.
+  // name the store. Every table then needs a StateCodec, and states that can be compared. With
+  // `:memory:`, nothing is left in it.
   std::string snapshot_dir = {};
   bool migrate = true;  // Whether Open creates and upgrades the tables in Postgres.
   engine::postgres::Options postgres = {};  // Open sets `url`.
@@ -75,7 +76,8 @@ struct StoreOptions {
   bool stops_only_bad_keys = true;
   // A store has one clock, for its records, Reader::now, AsOf::Ago and its retentions. On Postgres
   // that is the database's. Otherwise it is this one, such as a test's, or else the machine's. It
-  // must outlive the store.
+  // must outlive the store. Leases go by it too. Advance its Now and its SinceBoot together, or
+  // compaction takes the step for a jump of the clock, and pauses.
   const Clock* clock = nullptr;
   // The streams whose rows lie in `snapshot_dir`, and not all in memory (engine/on_disk.h).
   std::shared_ptr<const DiskTables> on_disk = {};
@@ -89,7 +91,7 @@ struct StoreOptions {
 };
 
 // A point of the past. It includes the writes that were made up to a time, by the store's clock, or
-// up to and with a transaction.
+// up to and with a transaction. A point in the future is the present.
 class AsOf {
  public:
   // NOLINTBEGIN(google-explicit-constructor): a caller passes either.
@@ -169,7 +171,8 @@ class Store {
  public:
   // Each Async call runs its callback exactly once, also if it is refused or the store stops. All
   // callbacks run on one thread of the store, so a slow one delays the others. Calls that are in
-  // flight together can commit and end in any order.
+  // flight together can commit and end in any order. A callback never runs inside the call that
+  // began it, and the store logs its exceptions.
   template <class Result>
   using Callback = absl::AnyInvocable<void(Result)>;
   // The type of the result in the Outcome that a function returns, or WriteResult for a Decision.
@@ -192,6 +195,8 @@ class Store {
   // may run several times, so it must not block, call a store, or have side effects.
   //
   // Only kUnknown leaves open whether the write has committed. With a retry key it can be repeated.
+  // A write can take a quarter of a second longer than its timeout, to find out whether it has
+  // committed.
   using Decide = std::function<Decision(const Reader& state)>;
   [[nodiscard]] absl::StatusOr<WriteResult> Write(const Decide& decide,
                                                   const WriteOptions& options = {});
@@ -292,7 +297,8 @@ class Store {
   // Returns the state that one key had at `point`, or State() if it had none. It folds the key's
   // records again. For a key of a StateTable that was missing then or is now, it reads the table up
   // to the point, and fails with kOutOfRange if that was compacted past it. PastStore
-  // (engine/past.h) has all keys, indexes and derived tables.
+  // (engine/past.h) has all keys, indexes and derived tables. ReadAsOf cannot read a derived table,
+  // but still answers for a compacted table's key that has not changed since the point.
   template <class State>
   absl::StatusOr<State> ReadAsOf(const Table<State>& table, std::string_view key, const AsOf& point,
                                  std::optional<Duration> timeout = {}) {
@@ -326,8 +332,8 @@ class Store {
   [[nodiscard]] MergedSubscription Subscribe(std::vector<Stream> streams,
                                              MergedCheckpoint after = {});
   // Gets the records that Subscribe(stream, after).Next(wait) would return, but reports an outage
-  // as an error. The next call goes on from Checkpoint::After(records.back()). A request to `stop`
-  // ends the call with kCancelled.
+  // as an error. The next call goes on from Checkpoint::After(records.back()), or from the same
+  // checkpoint if there were none. A request to `stop` ends the call with kCancelled.
   void NextAsync(const Stream& stream, Checkpoint after, Duration wait,
                  Callback<absl::StatusOr<std::vector<Record>>> done,
                  const std::stop_token& stop = {});
@@ -437,15 +443,17 @@ class Store {
     return RunForDueRows(name, index, std::move(typeless), options);
   }
 
-  // Removes the checkpoints of a job that no process runs any more, so that Health stops listing
-  // it. Fails with kNotFound if no process has started that job, and with kFailedPrecondition while
-  // it runs.
+  // Removes the checkpoints and parked events of a job that no process runs any more, so that
+  // Health stops listing it. Fails with kNotFound if no process has started that job, and with
+  // kFailedPrecondition while it runs. It refuses a paused job too. The former name of a renamed
+  // job needs no removal.
   absl::Status RemoveJob(const std::string& name, std::vector<Stream> events);
   void RemoveJobAsync(std::string name, std::vector<Stream> events, Callback<absl::Status> done);
 
   // Removes all replaced and removed records of a StateTable now, with the keys that they had. That
   // ends the table's history. It also clears the free space of a directory, and each process
   // removes its older snapshots. Each step has the timeout. After any error, repeat the call.
+  // Waiting for an earlier purge or erasure is a step too.
   absl::Status Purge(const Stream& table, std::optional<Duration> timeout = {});
   void PurgeAsync(const Stream& table, std::optional<Duration> timeout,
                   Callback<absl::Status> done);

@@ -36,7 +36,7 @@ namespace engine::inline libhalo {
 
 // A function that takes the Record can see its position and its time. Those are known only under
 // the journal's lock, so the writes of its table wait for each other in all processes
-// (docs/library/processes.md). Wrap the function in this to promise that neither value decides
+// (docs/library/scaling.md). Wrap the function in this to promise that neither value decides
 // whether a record is refused, or which keys it gets in an index or a derived table.
 template <class Function>
 struct Placeable {

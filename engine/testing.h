@@ -32,7 +32,8 @@ class Fixture {
   // Sets what Reader::oldest_release returns, which is 0 at first.
   void SetOldestRelease(std::uint32_t release);
   // Works as Store::Write, and returns the function's changes once they have committed. A retry of
-  // a write that has committed returns none.
+  // a write that has committed returns none. The changes include removals of missing keys, which
+  // write no record.
   absl::StatusOr<Changes> When(const Store::Decide& decide, const WriteOptions& options = {});
   // For a function that returns an Outcome, or a StatusOr of one. It works as Store::Execute, and
   // returns a StatusOr of the Outcome. That of a retry has the first result, and no changes.
@@ -54,6 +55,9 @@ class Fixture {
   // jobs of RunAsLeader. On its way the clock stops at each time that a DueIndex has, until the
   // jobs are done. Fails as a job that is failing at the end. It fails with kDeadlineExceeded, and
   // leaves the clock there, if no stop has ended without an error within StoreOptions::timeout.
+  //
+  // To wait until a job has parked an event, give it a `park_after` of at most 5, and call this
+  // until it returns OK. After five failures the job gives up its lease for five real seconds.
   absl::Status Advance(Duration time = {});
 
  private:

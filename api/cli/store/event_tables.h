@@ -1,5 +1,6 @@
-// EventTables is one transaction on the tables of `halo journal mirror`. docs/library/tools.md
-// describes those. One thread; its calls block, and fail as the database does.
+// EventTables is one transaction on the tables of `halo journal mirror`, which
+// docs/reference/library-tools.md describes. One thread; its calls block, and fail as the database
+// does.
 
 #pragma once
 
