@@ -71,7 +71,7 @@ def eventually(attempt: Callable[[], Result]) -> Result:
 class Gitea:
     url: str
     folder: pathlib.Path
-    # This token has only the scope that docs/control-plane/forges.md names.
+    # This token has only the scope that docs/reference/forges.md names.
     token_file: pathlib.Path
     admin_token: str
 

@@ -1,4 +1,4 @@
-"""Pull requests on the real Gitea, set up by the commands of docs/control-plane/forges.md."""
+"""Pull requests on the real Gitea, set up by the commands of docs/reference/forges.md."""
 
 import contextlib
 import http.client
@@ -21,7 +21,7 @@ from builds import ROOT, SCRATCH, run
 from gitea_server import eventually, gitea_program, gitea_server
 
 SETUP, SERVE, COMMANDS = re.findall(r"^```sh\n(.*?)^```",
-                                    (ROOT / "docs/control-plane/forges.md").read_text(),
+                                    (ROOT / "docs/reference/forges.md").read_text(),
                                     re.MULTILINE | re.DOTALL)
 TOKENS = {name: secrets.token_hex(32) for name in ("ann", "ben", "dan", "carol")}
 

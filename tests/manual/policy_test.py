@@ -53,7 +53,9 @@ class PolicyPagesTest(unittest.TestCase):
         with contextlib.ExitStack() as cleanup:
             reader = Reader(cleanup)
             save(reader.folder, FILES)
-            for step in steps(page("control-plane/policy.md") + page("control-plane/kill-list.md")):
+            kills = page("control-plane/kills.md")
+            for step in steps(page("control-plane/policy.md") + section(kills, "## Try it")
+                              + section(kills, "## The signed list")):
                 reader.follow(step)
 
 

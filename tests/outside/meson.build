@@ -18,7 +18,7 @@ outside_test = executable('outside_test',
 test('outside', outside_test, protocol: 'gtest', suite: 'e2e', is_parallel: false, timeout: 120,
   depends: [halo_server, outside_files])
 
-# OpenFeature's SDKs, nginx and Caddy, with the examples of docs/control-plane/enforcing.md.
+# OpenFeature's SDKs, nginx and Caddy, with the examples of docs/control-plane/kills.md.
 test('enforcing', find_program('env'),
   args: ['node', files('../console/run.mjs'), meson.current_source_dir() / 'enforcing'],
   env: {'SERVER': halo_server.full_path(), 'PACKAGES': meson.current_build_dir()},

@@ -2,10 +2,21 @@
 openapi: 3.0.3
 info:
   title: Halo control plane
-  description: >-
-    Policy, devices, releases, the kill list and the audit. A writing request may carry
-    `X-Halo-Reason`, percent-encoded UTF-8 of at most 1,000 bytes, for its audit entry. It gets 400
-    for the parameter `dryRun` unless its operation lists that.
+  description: |-
+    Policy, devices, releases, the kill list and the audit. The manual's
+    docs/reference/permissions.md says who may call each route, and docs/reference/limits.md has the
+    limits on sizes and counts.
+
+    A writing request may carry `X-Halo-Reason`, percent-encoded UTF-8 of at most 1,000 bytes, for
+    its audit entry. It gets 400 for the parameter `dryRun` unless its operation lists that.
+
+    The lists that take `q`, `sort`, `limit` and `cursor` share their meaning:
+
+    - `q` has words that a row must all contain, in upper or lower case.
+    - `sort` names the field to sort by. A leading `-` sorts in descending order.
+    - `limit` is the number of rows in a page, and is 100 by default.
+    - `cursor` is the `next` value of the previous page. Concurrent changes do not make you skip or
+      repeat other rows.
   license: {name: Apache-2.0, url: 'https://www.apache.org/licenses/LICENSE-2.0'}
 servers: [{url: /}]
 security: [{operator: []}, {session: []}]

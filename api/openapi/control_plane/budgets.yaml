@@ -3,6 +3,14 @@ paths:
     post:
       operationId: budgetCheck
       summary: Get the counters that apply to a caller, and optionally reserve an amount
+      description: |-
+        Gateways take a limit of 0 to mean that there is no limit. If a budget has a limit of 0, the
+        answer therefore shows a limit of one billionth of a dollar that is already used up.
+
+        `reservedUSD` and `reservedTokens` do not include the reservation that this check has made.
+
+        The answer is 413 if the body is too large, and 422 if a member is too long. It is 503 if
+        the server has no policy yet, cannot reach its database, or is overloaded.
       security: [{gateway: []}]
       requestBody:
         required: true
@@ -44,6 +52,20 @@ paths:
     post:
       operationId: budgetUsage
       summary: Count a batch of usage once
+      description: |-
+        Halo counts a batch completely or not at all. It remembers the batch's id for an hour, and
+        does not count a repeat within that time. After a 503 or a timeout, send the batch again
+        with the same id.
+
+        A record counts in the window that contains its time `at`. If `at` is missing or in the
+        future, Halo uses the current time. Halo drops a record to which no budget applies.
+
+        Halo ignores unknown members such as `model`. It refuses one that looks like a misnamed
+        member, such as `cost` without `usd`, because the spending would go uncounted.
+
+        The answer is 413 if the body is too large, and 422 if the batch exceeds another limit or
+        has no id. It is 503 if the server has no policy yet, cannot reach its database, or is
+        overloaded.
       security: [{gateway: []}]
       requestBody:
         required: true
@@ -90,6 +112,13 @@ paths:
     get:
       operationId: listBudgets
       summary: List the counters of all budgets
+      description: |-
+        The caller needs the read permission. The list leaves out users who have neither spent nor
+        reserved anything. `use=full` selects the counters that have reached a limit, and `use=near`
+        those that have only reached an `alertAt` threshold.
+
+        Paging is slow, because the server reads all counters for each page. Use `key` to follow one
+        counter, or send no parameters to get all counters at once.
       parameters:
         - {name: budget, in: query, schema: {type: string}}
         - {name: key, in: query, schema: {type: string}}
@@ -124,6 +153,8 @@ paths:
     post:
       operationId: correctBudget
       summary: Set what a counter has spent in its current window
+      description: >-
+        The caller is an admin. Later usage adds to the new amount, and open reservations stay open.
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}}
       requestBody:

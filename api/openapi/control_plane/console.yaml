@@ -3,6 +3,31 @@ paths:
     get:
       operationId: watchChanges
       summary: Follow which lists change
+      description: |-
+        The events say which lists have changed, and do not contain the new data. Read your lists
+        once after you have connected, and again whenever an event names one of them. Pause for
+        longer between those reads when they take longer. A caller is told only about the lists that
+        they may read.
+
+        - `live`, with the data `{}`, comes at the start, and after every 10 seconds without a
+          change, as long as the database answers.
+        - `change`, with data such as `{"lists":["fleet"]}`, comes after a write on any replica, but
+          at most twice a second.
+        - `end`, with data such as `{"reason":"session"}`, comes before the server closes the
+          stream. The reason is `session` if the caller's login has ended or their roles have
+          changed, `store` if the database is failing, or `shutdown`.
+
+        The lists are `policy`, `kinds`, `resources`, `fleet`, `devices`, `me/devices`, `directory`,
+        `releases`, `killswitch`, `effects`, `experiments`, `rollouts`, `freeze`, `recovery`,
+        `requests`, `audit`, `audit/sinks`, `revocations` and `service-tokens`. Spending is not
+        announced, so poll for it.
+
+        An event that names the list `resources` can also have the member `resources`, with the ids
+        of all changed resources that the caller may read. It is missing if they are more than 50,
+        or if the replica no longer knows them all. Then read the whole list.
+
+        The answer is 503 if the replica serves too many of these streams, and 429 if the caller has
+        too many.
       responses:
         '200':
           description: The events `live`, `change` and `end`.
@@ -57,6 +82,9 @@ paths:
     get:
       operationId: getReach
       summary: Count the people behind rings, toggles and experiments
+      description: >-
+        It counts only users who have an active device. It ignores kills, so for something that is
+        killed it says how many people an unkill would affect.
       responses:
         '200':
           description: Counts of enrolled users.
@@ -100,6 +128,18 @@ paths:
     get:
       operationId: listPendingResources
       summary: List resources that are not reconciled
+      description: |-
+        `q` searches the name and the id. `sort` takes `name`, which is the default, `since`,
+        `generation` or `updated_time`.
+
+        Each row names the adapters that the resource is waiting for, and `adapter` selects by
+        those. Each of them has one of these states:
+
+        - `missing` means that the adapter has never reported on the resource.
+        - `behind` means that its last report is about an older generation of the resource.
+        - `working` means that it has seen the current generation, and is not done yet.
+        - `failed` means that it is not done with the current generation, and reports `Health` as
+          `False` with a reason other than `NotYet`.
       parameters:
         - {name: q, in: query, schema: {type: string}}
         - {name: sort, in: query, schema: {type: string}}
@@ -125,6 +165,9 @@ paths:
     get:
       operationId: listUsers
       summary: List users who have enrolled a device
+      description: >-
+        `q` searches the id and the ring. `sort` takes `id`, which is the default, `ring`, `devices`
+        or `lastSeen`.
       parameters:
         - {name: q, in: query, schema: {type: string}}
         - {name: sort, in: query, schema: {type: string}}
@@ -144,6 +187,10 @@ paths:
     get:
       operationId: getUser
       summary: Get what is known about a user
+      description: >-
+        It answers for any id, even one that Halo has never seen. Halo does not store sessions, so
+        the part `sessions` comes from the audit log, and has up to 50 logins that are younger than
+        `--session-ttl`.
       parameters:
         - {name: posture, in: query, schema: {type: boolean}}
         - {name: id, in: path, required: true, schema: {type: string}}

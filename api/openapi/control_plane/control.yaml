@@ -93,6 +93,8 @@ paths:
     get:
       operationId: listKills
       summary: List the kills with their authors and reasons
+      description: >-
+        This list is for people, and is not signed. It names a toggle as `toggle:NAME`.
       responses:
         '200':
           description: The kills, by name.
@@ -106,6 +108,8 @@ paths:
     get:
       operationId: getGatewayKillList
       summary: Get the signed kill list as a gateway
+      description: >-
+        The answer is 404 if the server has no `--killswitch-key-file`.
       security: [{gateway: []}]
       responses:
         '200':
@@ -122,6 +126,10 @@ paths:
     get:
       operationId: watchGatewayKillList
       summary: Watch the signed kill list as a gateway
+      description: >-
+        The server sends one event at once, one after each change, and one after every 30 seconds
+        without a change. Each has the whole list. Connect again when the stream ends, and also if
+        it has been silent for a minute. The answer is 503 if the replica serves too many watches.
       security: [{gateway: []}]
       responses:
         '200':
@@ -138,6 +146,8 @@ paths:
     get:
       operationId: getDeviceKillList
       summary: Get the signed kill list as a device
+      description: >-
+        The answer is 404 if the server has no `--killswitch-key-file`.
       security: [{device: []}]
       responses:
         '200':
@@ -154,6 +164,8 @@ paths:
     get:
       operationId: watchDeviceKillList
       summary: Watch the signed kill list as a device
+      description: >-
+        It works like the gateways' watch. The answer is 429 if the device has too many watches.
       security: [{device: []}]
       responses:
         '200':
@@ -180,6 +192,8 @@ paths:
     get:
       operationId: listAudit
       summary: List audit entries
+      description: >-
+        To read the whole log, start with `since=0`, and then send each answer's `next` as `since`.
       parameters:
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 500, default: 100}}
         - {name: since, in: query, schema: {type: string}, description: A seq or an RFC 3339 time.}
@@ -318,6 +332,14 @@ components:
         reason: {type: string}
         at: {$ref: '#/components/schemas/Time'}
     SignedKillList:
+      description: |-
+        Both values are in standard base64. Compare two lists by `issuedAt` and not by `version`,
+        because restoring a backup can lower `version`. The time comes from the database's clock. If
+        that clock is set back, lists from different replicas can have times in the wrong order
+        until it has caught up.
+
+        A server with a P-256 key adds `alg`. To verify its lists with `openssl pkeyutl`, add
+        `-digest sha256`. Halos' programs verify such a list in release 0.8.1, but not in 0.4.0.
       type: object
       additionalProperties: false
       required: [payload, signature]

@@ -5,7 +5,8 @@ paths:
       summary: Ask for the erasure of a person, or preview it
       description: >-
         The caller is an admin, and neither a service token nor the person. Nothing is erased until
-        another admin confirms. `Idempotency-Key` is ignored.
+        another admin confirms. A new session key cancels the erasures that wait for their
+        confirmation. `Idempotency-Key` is ignored.
       requestBody:
         required: true
         content:

@@ -3,6 +3,9 @@ paths:
     post:
       operationId: launch
       summary: Get a managed environment, or a token to enroll a laptop
+      description: >-
+        `Idempotency-Key` is ignored, because Halo stores only a token's hash and could not repeat
+        the answer.
       parameters:
         - {name: launcher, in: path, required: true, schema: {type: string}}
       responses:
@@ -20,6 +23,9 @@ paths:
     post:
       operationId: createEnrollmentToken
       summary: Get a token to enroll a machine that does not download halod
+      description: >-
+        The caller is a user who is logged in. `Idempotency-Key` is ignored, because Halo stores
+        only the token's hash and could not repeat the answer.
       responses:
         '200':
           description: The token works once.
@@ -34,6 +40,15 @@ paths:
     post:
       operationId: enroll
       summary: Turn a single-use token into a device
+      description: |-
+        The token comes from `POST /api/v1/me/enrollments`. `Idempotency-Key` is ignored, because
+        Halo stores only the hash of the device's token and could not repeat the answer.
+
+        With the device's token, an agent then calls three routes:
+
+        - `GET /api/v1/fleet/ring` returns the user's id, groups and ring.
+        - `GET /api/v1/fleet/killswitch` returns the signed kill list.
+        - `POST /api/v1/fleet/report` stores a report.
       security: []
       requestBody:
         required: true
@@ -68,6 +83,10 @@ paths:
     post:
       operationId: report
       summary: Report a host's state
+      description: >-
+        With a device's token, Halo takes the user and the device from the token. It shortens the
+        fields that it only displays, such as `lastError` and `drift`, and refuses a report in which
+        another field is too long.
       security: [{device: []}, {fleet: []}]
       requestBody:
         required: true
@@ -85,6 +104,13 @@ paths:
     get:
       operationId: getFleet
       summary: List the newest report of each host
+      description: |-
+        `q` searches the host name, the user, the ring and the device's id. `sort` takes `hostname`,
+        which is the default, `user`, `ring`, `digest`, `drift` or `lastSeen`. `silent` selects the
+        machines that have not reported for 24 hours.
+
+        Without any parameter, the answer has all rows at once. With any, it leaves out revoked and
+        expired devices. The totals ignore the filters.
       parameters:
         - {name: q, in: query, schema: {type: string}}
         - {name: sort, in: query, schema: {type: string}}
@@ -110,6 +136,12 @@ paths:
     get:
       operationId: listDevices
       summary: List devices
+      description: |-
+        `q` searches the id, the user and the host name. `sort` takes `createdAt`, which is the
+        default, `user`, `lastSeen` or `expiresAt`. Without a filter or a parameter for paging, the
+        answer has all rows at once.
+
+        A device's `lastSeen` can be up to ten minutes behind.
       parameters:
         - {name: q, in: query, schema: {type: string}}
         - {name: sort, in: query, schema: {type: string}}

@@ -14,6 +14,10 @@ paths:
     post:
       operationId: setFreeze
       summary: Set or lift the incident freeze
+      description: >-
+        The caller is an admin. The freeze applies on every replica as soon as the call returns, but
+        a pull request that Halo is already pushing may still be opened. While the audit log is
+        unavailable, you can set the freeze but cannot lift it.
       parameters:
         - name: If-Match
           in: header

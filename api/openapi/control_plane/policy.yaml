@@ -31,6 +31,10 @@ paths:
     get:
       operationId: getAssignment
       summary: Get a user's ring and variants; other users need the read permission
+      description: >-
+        The answer is what the policy assigns, and ignores kills. If you name no groups, Halo uses
+        those of the user's newest device. It uses those of the SCIM directory if the user has no
+        device, or if the server has `--scim-authoritative`.
       parameters:
         - {name: user, in: query, required: true, schema: {type: string, maxLength: 256}}
         - name: groups
@@ -148,6 +152,9 @@ paths:
     get:
       operationId: getToggle
       summary: Get a toggle with its history
+      description: >-
+        The history consists of the toggle's audit entries, so anybody with the read permission sees
+        the actors' IP addresses.
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}}
         - {name: user, in: query, description: Adds a preview., schema: {type: string}}

@@ -3,6 +3,14 @@ paths:
     get:
       operationId: listReleases
       summary: List each ring's release and how many hosts run it
+      description: |-
+        These members of a row tell you when to act:
+
+        - With `expiringSoon` or `expired`, publish the pointer again.
+        - With `stale`, the last read from the registry failed, and `error` has the cause.
+        - With `suspicious`, the pointer has disappeared, is for another organisation, has a lower
+          `seq` than before, or names another release under the same `seq`. Halo keeps using the
+          last good one. Find out why, and publish a pointer with a higher `seq`.
       responses:
         '200':
           description: One row for each ring. A registry that fails shows in the rows.

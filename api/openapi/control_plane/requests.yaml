@@ -51,6 +51,18 @@ paths:
     post:
       operationId: approveRequest
       summary: Approve a request and open its pull request
+      description: |-
+        A client should handle these statuses:
+
+        - 409 means that the request is already decided, or that somebody is deciding it now. Read
+          the request again. It can also mean that the SCIM directory does not admit the requester.
+          Then deny the request.
+        - 500 means that Halo could not store the decision. If the pull request is already open, the
+          message names it. Repeat the call.
+        - 502 means that Halo could not open the pull request, so the request is still pending. Fix
+          the cause that the message names, or deny the request.
+        - 503 means that the database is unavailable, or that too many calls are waiting for this
+          replica's clone. Repeat the call later.
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}}
       requestBody:
@@ -77,6 +89,9 @@ paths:
     post:
       operationId: denyRequest
       summary: Deny a request
+      description: >-
+        After 409, the request is already decided or somebody is deciding it now, so read it again.
+        After 500 or 503, repeat the call.
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}}
       requestBody:
@@ -121,6 +136,10 @@ paths:
     post:
       operationId: setExperimentStatus
       summary: Propose another status for an experiment
+      description: >-
+        The answer is 409 during a freeze that blocks the change, or while another replica is
+        proposing the same change. It is 501 if the portal file has no `policyRepoDir`, and 502 if
+        Halo could not open the pull request.
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}}
         - name: If-Match
@@ -150,6 +169,11 @@ paths:
     post:
       operationId: proposeToggle
       summary: Propose a change to a toggle
+      description: >-
+        The answer is 422 if the proposal changes nothing, or if it would add an error to the
+        policy, for example by removing the last entry of a list. It is 409 while another replica is
+        proposing the same change, 501 if the portal file has no `policyRepoDir`, and 502 if Halo
+        could not open the pull request.
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}}
         - name: If-Match

@@ -4,6 +4,15 @@ paths:
     get:
       operationId: listScimUsers
       summary: List or search users
+      description: |-
+        The list is sorted by name. While the database is unreachable, reads of users and groups
+        return the replica's last known state with the header `X-Halo-Stale`.
+
+        Filters follow the grammar of RFC 7644, section 3.4.2.2. Halo also accepts ids without
+        quotes, and Entra ID's form `emails[type eq "work"].value eq "a@example.com"`.
+
+        Halo uses an index for `eq` on ids, names, email addresses and memberships. Any other filter
+        scans all users or groups, and gets 400 `tooMany` if that exceeds the request's timeout.
       security: [{scim: []}]
       parameters:
         - {$ref: '#/components/parameters/ScimFilter'}
@@ -21,6 +30,9 @@ paths:
     post:
       operationId: createScimUser
       summary: Provision a user
+      description: >-
+        Halo stores the attributes of the schema `ScimUser`, and discards all others, including
+        passwords. A `userName` must be unique, ignoring case. There is no bulk route.
       security: [{scim: []}]
       parameters:
         - {$ref: '#/components/parameters/ScimAttributes'}
@@ -54,6 +66,9 @@ paths:
     put:
       operationId: replaceScimUser
       summary: Replace a user
+      description: >-
+        It replaces all attributes, except that `active` keeps its value if the request leaves it
+        out. A deactivation works as it does in a PATCH.
       security: [{scim: []}]
       parameters:
         - {$ref: '#/components/parameters/ScimId'}
@@ -74,6 +89,17 @@ paths:
     patch:
       operationId: patchScimUser
       summary: Change a user
+      description: |-
+        Halo ignores operations on unknown paths, and null members inside a value. A `replace` with
+        a null value removes an optional attribute, and Halo ignores other operations with a null
+        value. A path can be `emails[FILTER].value`, and in a `remove` also `emails[FILTER]`.
+
+        RFC 7644, section 3.5.2, says that a failed PATCH changes nothing. Halo departs from that
+        rule, so that a typo cannot leave somebody with access. If a request deactivates a user and
+        has an error in another attribute, it gets 400 or 409, but the user is deactivated.
+
+        If Halo cannot write to its audit log, a deactivation fails with 500 and the provider has to
+        retry, but the user's sessions and devices are revoked.
       security: [{scim: []}]
       parameters:
         - {$ref: '#/components/parameters/ScimId'}
@@ -94,6 +120,9 @@ paths:
     delete:
       operationId: deleteScimUser
       summary: Delete a user
+      description: >-
+        Deleting a user who is in too many large groups fails with 413, but revokes the user's
+        sessions and devices. Remove the user from some groups, and try again.
       security: [{scim: []}]
       parameters:
         - {$ref: '#/components/parameters/ScimId'}
@@ -110,6 +139,8 @@ paths:
     get:
       operationId: listScimGroups
       summary: List or search groups
+      description: >-
+        The order and the filters are those of the list of users.
       security: [{scim: []}]
       parameters:
         - {$ref: '#/components/parameters/ScimFilter'}
@@ -127,6 +158,13 @@ paths:
     post:
       operationId: createScimGroup
       summary: Provision a group
+      description: |-
+        Halo stores the attributes of the schema `ScimGroup`, and discards all others. A
+        `displayName` must be unique, ignoring case. Only users can be members. If a request names a
+        group or a deleted user as a member, Halo skips that member and applies the rest.
+
+        If a name in the policy is one group's `displayName` and another group's `externalId`, Halo
+        reads it as the `externalId` if it looks like a UUID, and otherwise as the name.
       security: [{scim: []}]
       parameters:
         - {$ref: '#/components/parameters/ScimAttributes'}
@@ -145,6 +183,8 @@ paths:
     get:
       operationId: getScimGroup
       summary: Get a group
+      description: >-
+        To read a large group cheaply, add `excludedAttributes=members`.
       security: [{scim: []}]
       parameters:
         - {$ref: '#/components/parameters/ScimId'}
@@ -160,6 +200,13 @@ paths:
     put:
       operationId: replaceScimGroup
       summary: Replace a group
+      description: |-
+        It replaces all attributes. A group can have any number of members.
+
+        If a group has ever had more than 20,000 members, Halo splits a large change into several
+        transactions, and applies the removals first. Readers can see the intermediate states. If
+        one transaction fails, the earlier ones stay committed, and the provider's retry completes
+        the change.
       security: [{scim: []}]
       parameters:
         - {$ref: '#/components/parameters/ScimId'}
@@ -180,6 +227,14 @@ paths:
     patch:
       operationId: patchScimGroup
       summary: Change a group; the answer for over 1,000 members is 204
+      description: |-
+        Unknown paths and null values count as in the PATCH of a user, and a large change is split
+        as in a PUT. In a `remove`, a path can be `members[value eq "ID"]`. That filter can join
+        several `value eq` comparisons with `or`, and Halo refuses any other filter on `members`.
+
+        If a request removes members and also renames the group to a name that is taken, it gets
+        409, but the members are removed. This departs from RFC 7644, so that a typo cannot leave
+        somebody with access.
       security: [{scim: []}]
       parameters:
         - {$ref: '#/components/parameters/ScimId'}

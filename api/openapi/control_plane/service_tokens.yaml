@@ -15,7 +15,13 @@ paths:
     post:
       operationId: createServiceToken
       summary: Create a service token
-      description: The caller is an admin, and no service token. `Idempotency-Key` is ignored.
+      description: |-
+        The caller is an admin, and no service token. `Idempotency-Key` is ignored, so a repeated
+        request creates a second token.
+
+        The command line and the Terraform provider of Halos can manage tokens, but Halo refuses
+        their field `scope`. A token that was imported from Halos with a restriction that Halo does
+        not support is `unusable`, and you must replace it.
       requestBody:
         required: true
         content:

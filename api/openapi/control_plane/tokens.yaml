@@ -35,7 +35,14 @@ paths:
     get:
       operationId: getGatewayDirectory
       summary: Look a user up, or list revoked credentials, for a gateway
-      description: The lookup of a `subject` needs SCIM, and `revocations=1` does not.
+      description: |-
+        With `subject`, the answer is `{"active":true,"groups":[...]}`, or `{"active":false}` for an
+        inactive or unknown user. It does not depend on `--scim-authoritative`. A server without
+        SCIM answers 404.
+
+        With `revocations=1`, which needs no SCIM, the answer has the form `{"jtis": {JTI: expires},
+        "subjects": {SUBJECT: revokedBefore}}`, with times in seconds since 1970. Subjects are in
+        lower case. While the database is unreachable, the answer is 503.
       security: [{gateway: []}]
       parameters:
         - {name: revocations, in: query, schema: {type: string, enum: ['1']}}
@@ -55,6 +62,44 @@ paths:
     post:
       operationId: exchangeToken
       summary: Exchange a CI token for a credential, or delegate to an agent
+      description: |-
+        The form follows RFC 8693. A CI job sends its OIDC token as `subject_token`, with the
+        `subject_token_type` `urn:ietf:params:oauth:token-type:jwt`.
+
+        A request with `actor_id` is a delegation, and only a delegation takes these parameters:
+
+        - `actor_id` is the agent's name in the policy's `agents.actors`.
+        - `actor_harness` and `actor_session` are the agent's coding tool and an id for this run, in
+          the characters `A-Za-z0-9._:-`. Halo verifies neither.
+        - `scope` has words of the form `model:ALIAS`, which restrict the credential to those
+          models. It cannot drop one of the root's groups, because an agent could then escape that
+          group's budget.
+        - `expires_in` is the lifetime in seconds. It defaults to the longest allowed.
+
+        The `subject_token` of a delegation is the parent credential. It can also be the value of
+        the cookie `halo_session`, with the type `urn:halos:params:oauth:token-type:session`. Halo
+        refuses a delegation if the parent is revoked, if the root has logged out, or if the agent
+        is already in the chain.
+
+        A refusal has one of these statuses and values of `error`:
+
+        - 400 with `invalid_request`, `unsupported_grant_type` or `invalid_target` means that a
+          parameter is wrong. `invalid_target` also answers the parameter `resource`, with which
+          Halos' `halo mcp token` asks for a token for an MCP server. Halo issues no such tokens.
+        - 400 with `invalid_grant` means that the token or the parent is invalid, used up or
+          revoked, that the policy does not allow the exchange, or that the credential would be too
+          large.
+        - 400 with `invalid_scope` means that `scope` or `expires_in` asks for more than is allowed.
+        - 404 with `unsupported_grant_type` means that the server has no `--workload-key-file`, or
+          that the policy lacks the section `agents` or `workloads`.
+        - 429 with `slow_down` means that the caller's address has too many failed attempts.
+        - 500 with `server_error` means that Halo cannot write to its audit log, so it issues
+          nothing.
+        - 503 with `temporarily_unavailable` means that the policy, the token's issuer or the
+          database is unavailable.
+
+        `error_description` gives the details. If it is only `subject_token rejected`, the server's
+        log has the cause.
       security: []
       requestBody:
         required: true
@@ -95,6 +140,14 @@ paths:
     post:
       operationId: decideEgress
       summary: Ask whether the caller may call a remote agent
+      description: |-
+        A proxy sends the caller's credential as the bearer token, and a body such as `{"agent":
+        "billing", "skill": "quote"}`. With `url` instead of `agent`, Halo looks for the remote
+        agent whose `cardURL`, the address of its card, has the same origin.
+
+        Halo allows the call if the policy's `agents.remote` has an entry for the remote agent, and
+        that entry's `skills`, `rings` and `units` permit it. The root's profile and units can
+        narrow that list. The current policy must also still allow the caller's chain.
       security: [{credential: []}]
       requestBody:
         required: true

@@ -1,5 +1,5 @@
-// Simulates experiments whose units arrive one by one. docs/reference/evidence.md has the printed
-// figures.
+// Simulates experiments whose units arrive one by one. docs/reference/performance.md has the
+// printed figures.
 
 #include <cmath>
 #include <numbers>

@@ -1,4 +1,4 @@
-// Logs in with each recipe of docs/control-plane/providers.md, at a stand-in of its provider.
+// Logs in with each recipe of docs/reference/identity-providers.md, at a stand-in of its provider.
 
 #include "api/common/text_file.h"
 #include "tests/control_plane/people/stand_in.h"
@@ -115,16 +115,17 @@ constexpr ProviderCase kProviderCases[] = {
      R"({"idToken": {"openid": {"groups_direct": ["acme"]}}})"},
 };
 
-// Returns the YAML under each heading.
+// Returns the YAML under each heading before that of SCIM.
 std::map<std::string, std::string> ProviderRecipes() {
   const std::string page =
-      Must(api::ReadTextFile(HALO_SOURCE_ROOT "/docs/control-plane/providers.md"));
+      Must(api::ReadTextFile(HALO_SOURCE_ROOT "/docs/reference/identity-providers.md"));
   const auto between = [&page](std::size_t at, const std::string& from, const char* to) {
     const std::size_t start = page.find(from, at) + from.size();
     return page.substr(start, page.find(to, start) - start);
   };
   std::map<std::string, std::string> recipes;
-  for (auto at = page.find("\n## "); at != std::string::npos; at = page.find("\n## ", at + 1)) {
+  const std::size_t end = page.find("\n## Provisioning with SCIM\n");
+  for (auto at = page.find("\n## "); at < end; at = page.find("\n## ", at + 1)) {
     recipes[between(at, "## ", "\n")] = between(at, "```yaml\n", "```");
   }
   return recipes;

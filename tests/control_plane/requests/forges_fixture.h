@@ -30,7 +30,7 @@ class ForgesTest : public RequestsPlane {
  protected:
   void TearDown() override { a() = {}; }
 
-  // Gives a() an empty clone and a token, as docs/control-plane/forges.md does.
+  // Gives a() an empty clone and a token, as docs/reference/forges.md does.
   void StartOn(const ForgeManner& manner) {
     a() = {};
     kind = manner.kind;

@@ -206,7 +206,7 @@ TEST_P(ShadowFileTest, TheExampleOfTheManualRuns) {
                     : api::JsonResponse(400, R"({"type":"error"})");
   });
   const std::string page =
-      Must(api::ReadTextFile(HALO_SOURCE_ROOT "/docs/control-plane/shadow.md"));
+      Must(api::ReadTextFile(HALO_SOURCE_ROOT "/docs/reference/halo-shadow.md"));
   const std::size_t start = page.find("```sh\n") + 6;
   Write("example.sh",
         "trap 'kill $! 2>&- || :' EXIT\n" + page.substr(start, page.find("```", start) - start));

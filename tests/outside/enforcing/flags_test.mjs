@@ -1,4 +1,4 @@
-// OpenFeature's SDKs and OFREP providers run the examples of docs/control-plane/enforcing.md.
+// OpenFeature's SDKs and OFREP providers run the examples of docs/control-plane/kills.md.
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -39,7 +39,7 @@ export async function aServiceObeysKillsAndKnowsAnOutage() {
   const create = (name) => site.call('service-tokens', { name, role: 'flags' });
   const [{ token }, revoked] = [await create('shop'), await create('old')];
   await site.call(`service-tokens/${revoked.serviceToken.id}/revoke`, { reason: 'It leaked.' });
-  const code = block('control-plane/enforcing.md', "@openfeature/server-sdk';") + WITH_REASONS;
+  const code = block('control-plane/kills.md', "@openfeature/server-sdk';") + WITH_REASONS;
   const ask = (as) => run(['node', '--input-type=module', '-e', code], MODULES, site, as);
   const errors = 'false/FLAG_NOT_FOUND false/TARGETING_KEY_MISSING';
   const noAnswer = 'false control true/GENERAL default/GENERAL false/GENERAL false/GENERAL';
@@ -47,9 +47,9 @@ export async function aServiceObeysKillsAndKnowsAnOutage() {
   assert.equal(await ask(token), `true opus true/TARGETING_MATCH control/STATIC ${errors}`);
   const folder = makeFolder({ 'gateway-token': GATEWAY_TOKEN });
   const shell = (text) =>
-    run(['sh', '-ec', block('control-plane/enforcing.md', text)], folder, site, token);
+    run(['sh', '-ec', block('control-plane/kills.md', text)], folder, site, token);
   assert.equal(JSON.parse(await shell('/ofrep/v1/')).value, true);
-  const printed = block('control-plane/enforcing.md', '200 OK').trim().replaceAll('\n', ' ');
+  const printed = block('control-plane/kills.md', '200 OK').trim().replaceAll('\n', ' ');
   assert.equal(await shell('X-Halo-Gateway-Token'), printed);
 
   await site.killBoth();
@@ -63,7 +63,7 @@ aServiceObeysKillsAndKnowsAnOutage.needsNoBrowser = true;
 
 /** Serves a page with the example, and passes /ofrep on to Halo as a proxy of that origin would. */
 async function servePage(site) {
-  const example = fill(block('control-plane/enforcing.md', '@openfeature/web-sdk'), {
+  const example = fill(block('control-plane/kills.md', '@openfeature/web-sdk'), {
     '10_000': '100',
   });
   const files = {

@@ -1,5 +1,5 @@
 // A server on Postgres with the policy of docs/control-plane/policy.md, and the examples of
-// docs/control-plane/enforcing.md.
+// docs/control-plane/kills.md.
 
 import assert from 'node:assert/strict';
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
