@@ -1,6 +1,6 @@
 # An example for `halo-server serve --config FILE`: Halo serves other machines and checks their
-# tokens. docs/operate/settings.md, docs/fleet/tenancy.md and docs/fleet/resources.md explain every
-# key.
+# tokens. docs/reference/settings.md, docs/fleet/tenancy.md and docs/fleet/resources.md explain
+# every key.
 server:
   host: 0.0.0.0
   port: 8080

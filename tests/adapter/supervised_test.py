@@ -217,7 +217,7 @@ class SupervisedTest(unittest.TestCase):
                          "8080": str(site.ports[0])}.items():
             unit = unit.replace(old, new)
         unit = dict(re.findall(r"(?m)^(\w+)=(.*)", unit))
-        page = (ROOT / "docs/operate/runners.md").read_text()
+        page = (ROOT / "docs/operate/install.md").read_text()
         settings = re.search(r"printf '(.*)\\n'", page)[1].replace("Note", "Zone").split("\\n")
         variables = dict(one.split("=") for one in unit["Environment"].split() + settings)
         self.file.rename(site.root / "dns.token")

@@ -20,9 +20,8 @@ from kube_pod import Pod
 sys.path.append(str(ROOT / "tests/operations"))
 from runbook import blocks  # noqa: E402
 
-MANUAL = (ROOT / "docs/operate/kubernetes-restore.md").read_text()
-INSTALL = (ROOT / "docs/operate/kubernetes.md").read_text()
-VALUES = yaml.safe_load(INSTALL.split("```yaml")[1].split("```")[0])
+MANUAL = (ROOT / "docs/operate/kubernetes.md").read_text()
+VALUES = yaml.safe_load(MANUAL.split("```yaml")[1].split("```")[0])
 RESOURCES = {"config": {"server": {"jwt": {"enabled": False}},
                         "entities": [{"kind": "Channel", "plural": "channels"}]}}
 SERVER = "Deployment/halo-halos-server"
@@ -50,7 +49,7 @@ class ChartRestoreTest(unittest.TestCase):
                       values=(VALUES | RESOURCES,))
         self.addCleanup(self.api.helm, 4, "default", "uninstall", "--no-hooks", "halo")
         first = self.ready_pod()
-        [pin] = blocks("Restoring Postgres", MANUAL)
+        [pin] = blocks("Prepare for a restore", MANUAL)
         self.shell("halo kill early --kind experiment --reason errors\n" + pin, first)
         first.close()
         self.pods = [self.ready_pod(), self.ready_pod()]

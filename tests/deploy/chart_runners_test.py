@@ -20,7 +20,7 @@ from chart_tools import CHART, HELM_VERSIONS, Refused, pod_spec, programs, rende
 from kube_machine import ADDRESS, ApiServer, Machine, api_server_programs, wait_for
 from kube_pod import Pod
 
-MANUAL = (ROOT / "docs/operate/runners.md").read_text()
+MANUAL = (ROOT / "docs/operate/kubernetes.md").read_text().split("\n## Run an adapter\n")[1]
 FROM_MANUAL = yaml.safe_load(MANUAL.split("```yaml")[1].split("```")[0])["halo"]["runners"]["files"]
 RUNNER, SERVER = "halo-halos-runner-files", "halo-halos-server"
 HOST = f"{SERVER}.halo.svc"

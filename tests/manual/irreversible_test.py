@@ -1,4 +1,4 @@
-"""The steps of docs/operate/irreversible-steps.md, and the matrix of their tests."""
+"""The steps of docs/reference/removals.md, and the matrix of their tests."""
 
 import itertools
 import re
@@ -14,7 +14,7 @@ ROWS = [line.split("\t") for line in MATRIX.splitlines() if not line.startswith(
 
 class IrreversibleStepsTest(unittest.TestCase):
     def test_each_step_meets_each_fault(self):
-        section = (ROOT / "docs/operate/irreversible-steps.md").read_text().split("\n## ")[1]
+        section = (ROOT / "docs/reference/removals.md").read_text().split("\n## ")[1]
         steps = re.findall(r"^\| \[?([^]|]+?)(?:\]| \|)", section, re.MULTILINE)[2:]
         self.assertEqual({(step, fault) for step, fault, _ in ROWS},
                          set(itertools.product(steps, FAULTS)))

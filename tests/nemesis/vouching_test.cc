@@ -1,5 +1,6 @@
-// The table of docs/operate/vouching.md. Each case happens to several stores at once: to those of a
-// server and of a program, with a process that survives, with only its snapshots, and with nothing.
+// The table of events in docs/reference/lost-write-cases.md. Each case happens to several stores at
+// once: to those of a server and of a program, with a process that survives, with only its
+// snapshots, and with nothing.
 
 #include <filesystem>
 

@@ -4,8 +4,9 @@ test('operations', python, args: [files('../run_unittest.py'), meson.current_sou
                                         halo_shadow.full_path()]),
         'HALO_TEST_LONG': 'RecoveryTest.*:SecretsTest.*:TasksTest.*',
         'HALO_TEST_LONG_CODE': ':'.join([
-          'tests/operations/', 'docs/operate/backup.md', 'docs/operate/deploy.md',
-          'docs/operate/failover.md', 'docs/operate/recovery.md', 'docs/operate/restore.md',
-          'docs/operate/secrets.md'])},
+          'tests/operations/', 'docs/operate/backup.md', 'docs/operate/failures.md',
+          'docs/operate/install.md', 'docs/operate/postgres.md', 'docs/operate/restore.md',
+          'docs/operate/retention.md', 'docs/operate/secrets.md',
+          'docs/reference/lost-write-cases.md', 'docs/reference/settings.md'])},
   depends: [halo_server, halo, halo_shadow], protocol: 'gtest', suite: 'e2e',
   is_parallel: false, timeout: 300, priority: 1)

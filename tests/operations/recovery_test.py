@@ -1,4 +1,4 @@
-"""The tasks of docs/operate/recovery.md."""
+"""The tasks that take a mistake back, decide on lost writes, and erase a person."""
 
 import contextlib
 import datetime
@@ -123,7 +123,7 @@ class RecoveryTest(unittest.TestCase):
 
 def recover_lost_writes(test, machine, kill, cluster):
     """Follows the task on a machine whose store has lost this kill and this cluster."""
-    look, apply, dismiss = blocks("The failover lost writes")
+    look, apply, dismiss = blocks("Apply or dismiss the lost writes")
     until(lambda: cluster in machine.run(look).rpartition("halo-recovery")[2], "the loss is listed")
     test.assertRegex(machine.run(look), rf"halo-recovery +experiment\.kill +{kill}")
     test.assertIn(kill, machine.run("halo kills"))

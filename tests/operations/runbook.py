@@ -5,10 +5,13 @@ import re
 import textwrap
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-TASKS = ("backup", "deploy", "failover", "upgrading", "recovery", "replace-postgres", "restore",
-         "secrets", "staging", "vouching")
+GUIDES = ("backup", "failures", "install", "monitoring", "postgres", "restore", "retention",
+          "secrets", "sizing", "upgrading")
+REFERENCES = ("lost-write-cases", "postgres", "settings")
+# A test must run each `sh` block of these pages. A block that none runs is marked as `shell`.
 PAGES = {name: (ROOT / "docs" / name).read_text()
-         for name in ("operations.md", *(f"operate/{task}.md" for task in TASKS))}
+         for name in ("operations.md", *(f"operate/{page}.md" for page in GUIDES),
+                      *(f"reference/{page}.md" for page in REFERENCES))}
 TEXT = PAGES["operations.md"]
 
 

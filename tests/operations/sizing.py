@@ -1,4 +1,4 @@
-"""Measures the disk and memory that docs/operate/sizing.md gives for each thing.
+"""Measures the disk and memory that docs/reference/performance.md gives for each thing.
 
 usage: sizing.py FOLDER_OF_PROGRAMS
 """

@@ -50,7 +50,7 @@ class TasksTest(unittest.TestCase):
             machine.run(restore, backup=backup)
         replacement = Folder(self.cleanup)
         replacement.configure()
-        [ask], [confirm] = blocks("Ask for the state"), blocks("Confirm the store")
+        [ask] = blocks("Ask for the state")
         self.assertIn("the store is whole, and the database vouches", machine.run(ask))
         ask = "unset HALO_SERVER\n" + ask  # The doctor would miss the stopped server.
         for target in (machine, replacement):
@@ -60,7 +60,7 @@ class TasksTest(unittest.TestCase):
                 self.assertIn("nobody vouches", target.run(ask))
                 _, on_the_store = blocks("Confirm a restore")
                 self.assertIn("confirmed", target.run(on_the_store))
-                self.assertNotIn("confirmed the restore", target.run(confirm))
+                self.assertNotIn("confirmed the restore", target.run(on_the_store))
                 self.assertIn("a person vouches for it", target.run(ask))
             target.run(start)
             self.assertEqual(target.clusters(), {"before"})
@@ -172,6 +172,19 @@ class PageTest(unittest.TestCase):
             "trap 'jobs -p | xargs -r kill' EXIT\n" + steps.replace(" &\n", " &\nready\n"),
             folder=machine.root)
         self.assertRegex(output, r"(?s)new-checkout +operator.*Cluster/second.*applied 1; 0 still")
+
+    def test_the_first_examples_print_what_the_pages_show(self):
+        machine = Folder(self.enterContext(contextlib.ExitStack()))
+        machine.configure()
+        machine.add_cluster("audited")
+        [diagnose], [ask] = blocks("Begin with two commands"), blocks("Ask a server")
+        self.assertRegex(machine.run(diagnose), r'(?s)^{"status":"ok".*\nok +server +\S+ is ready')
+        self.assertRegex(machine.run(ask), r'^{"status":"ok".*\nhalo_ready 1\n$')
+        [measure] = blocks("See the present use")
+        self.assertRegex(machine.run(measure),
+                         r"(?s)^process_resident_memory_bytes \d.* disk .* streams +audit has")
+        set_ages, look = blocks("Remove old objects")
+        machine.run(set_ages + look)
 
     def test_each_section_with_commands_has_a_test(self):
         sources = "".join(file.read_text() for file in [

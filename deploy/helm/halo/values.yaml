@@ -45,7 +45,7 @@ halo:
       limits: {memory: 128Mi}
 
   # Runners of adapters by name, such as {dns: {kind: Zone, command: [/dns.sh], ...}}.
-  # defaults/runner.yaml has the keys of one, and docs/operate/runners.md is their manual.
+  # defaults/runner.yaml has the keys of one, and docs/operate/kubernetes.md is their manual.
   runners: {}
 
   # The role that migrations grant a server's rights to.

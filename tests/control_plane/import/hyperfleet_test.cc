@@ -100,7 +100,7 @@ class HyperFleetInPlaceTest : public HyperFleet {};
 ON_STORES(HyperFleetToFilesTest, "Files");
 ON_STORES(HyperFleetInPlaceTest, "Postgres", "Pooler");
 
-// HALO_TEST_RESOURCES sets the size, for the figures in docs/operate/import.md.
+// HALO_TEST_RESOURCES sets the size, for the figures in docs/reference/performance.md.
 TEST_P(HyperFleetTest, AnswersEqualTheRowsAndSoDoesAnExport) {
   const char* size = std::getenv("HALO_TEST_RESOURCES");
   Fill(size == nullptr ? "300" : size);
