@@ -129,8 +129,8 @@ JsonObject WithWatchParameters(JsonObject parameters) {
       Parameter("streams", "query", "`resources`, `statuses`, or both with a comma.", TextSchema());
   parameters["WatchCursor"] = Parameter(
       "cursor", "query", "Start after this `X-Halo-Cursor` or id of an event.", TextSchema());
-  parameters["LastEventId"] =
-      Parameter("Last-Event-ID", "header", "Resume after this event.", TextSchema());
+  parameters["LastEventId"] = Parameter(
+      "Last-Event-ID", "header", "Resume after this event. It overrides `cursor`.", TextSchema());
   return parameters;
 }
 
@@ -237,8 +237,9 @@ JsonObject ComponentHeaders() {
                   "tear it down after them.",
                   false)},
           {kLostWriteHeader,
-           header("The id of a lost write that names the resource, or `unknown` during a recovery. "
-                  "An adapter should leave the resource alone while this header is there.",
+           header("The id of a lost write that names the resource, or `unknown` while the replica "
+                  "is still making the list or a restore waits for its confirmation. An adapter "
+                  "should leave the resource alone while this header is there.",
                   false)},
           {"X-Halo-Tx", header("For operators: the transaction that the answer shows.", false)},
           {"X-Request-ID", header("The request id.", true)}};

@@ -8,6 +8,7 @@
 
 #include "api/dispatch/intent.h"
 #include "api/openapi/components.h"
+#include "api/openapi/descriptions.h"
 #include "api/openapi/schemas.h"
 #include "api/resources/operations.h"
 
@@ -285,6 +286,10 @@ JsonObject OperationObject(const projections::Registry& registry,
                     {"summary", described.summary},
                     {"tags", JsonArray{NounOf(operation.scope)}},
                     {"parameters", Parameters(registry, operation, described)}};
+  // The kinds' routes do not repeat the text, because `halo` fetches this document often.
+  if (operation.scope.kind == nullptr) {
+    object["description"] = ActionDescription(operation.action);
+  }
   if (!described.body.empty()) {
     object["requestBody"] = JsonObject{
         {"required", true},
@@ -355,6 +360,7 @@ JsonObject WatchOperation(UniqueNames& ids) {
                          {"additionalProperties", true}};
   return {{"operationId", ids.Take("watchResources")},
           {"summary", "Watch resources and their statuses"},
+          {"description", WatchDescription()},
           {"tags", JsonArray{"Resource"}},
           {"parameters", std::move(parameters)},
           {"responses",
@@ -395,7 +401,10 @@ JsonObject OpenApiDocument(const projections::Registry& registry, std::string_vi
                                          {"url", "https://www.apache.org/licenses/LICENSE-2.0"}}},
                   {"description",
                    "The resources that a fleet's control plane keeps. Errors are problem "
-                   "documents (RFC 9457). HEAD is served wherever GET is."}}},
+                   "documents (RFC 9457). HEAD is served wherever GET is. The descriptions of "
+                   "the routes below `/resources` also apply to the routes of each kind. This "
+                   "document needs no credential, but only a caller who may read resources gets "
+                   "the fields, types, enums and bounds of the specs."}}},
       {"servers", JsonArray{JsonObject{{"url", "/"}}}},
       {"tags", DocumentTags(registry)},
       {"security", JsonArray{JsonObject(), JsonObject{{"BearerAuth", JsonArray{}}}}},

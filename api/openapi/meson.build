@@ -11,8 +11,8 @@ control_plane_header = custom_target('control_plane_generated.h',
   command: [python, embed, '@OUTPUT@', 'api::control_plane', '@INPUT@'])
 generated_headers += control_plane_header
 openapi_lib = static_library('openapi',
-  files('capability.cc', 'components.cc', 'control_plane.cc', 'document.cc', 'page.cc',
-        'schemas.cc', 'spec_types.cc'),
+  files('capability.cc', 'components.cc', 'control_plane.cc', 'descriptions.cc', 'document.cc',
+        'page.cc', 'schemas.cc', 'spec_types.cc'),
   control_plane_header,
   include_directories: root_inc, link_with: version_lib,
   override_options: quick_to_compile,

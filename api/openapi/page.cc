@@ -18,7 +18,7 @@ constexpr std::string_view kStyle =
     "1rem;"
     "color:#1b1f24;background:#fff}h2{margin-top:2rem;border-bottom:1px solid #d0d7de}"
     "details{border:1px solid #d0d7de;border-radius:6px;margin:.4rem 0;padding:.3rem .7rem}"
-    "summary{cursor:pointer}code,pre{font:13px/1.5 ui-monospace,monospace}"
+    "p{white-space:pre-line}summary{cursor:pointer}code,pre{font:13px/1.5 ui-monospace,monospace}"
     "pre{overflow:auto;background:#f6f8fa;padding:.6rem;border-radius:6px}"
     ".m{display:inline-block;min-width:4.2rem;font-weight:700}.s{color:#57606a}"
     "table{border-collapse:collapse;width:100%}td,th{text-align:left;vertical-align:top;"
@@ -122,7 +122,13 @@ class Page {
     Code(path);
     out_ += " <span class=\"s\">";
     Escaped(TextOf(operation, "summary"));
-    out_ += "</span></summary><table>";
+    out_ += "</span></summary>";
+    if (const std::string_view text = TextOf(operation, "description"); !text.empty()) {
+      out_ += "<p>";
+      Escaped(text);
+      out_ += "</p>";
+    }
+    out_ += "<table>";
     for (const JsonValue& parameter : operation.at("parameters").as_array()) {
       WriteParameter(Resolved(parameter.as_object()));
     }

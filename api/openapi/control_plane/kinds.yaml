@@ -18,7 +18,9 @@ paths:
     put:
       operationId: putKind
       summary: Add or replace a kind in the journal
-      description: It needs an admin. Every replica obeys from its next request on.
+      description: >-
+        It needs an admin. Every replica obeys from its next request on. The audit action is
+        `kind.create` or `kind.update`.
       parameters:
         - {name: kind, in: path, required: true, schema: {type: string}}
         - {$ref: '#/components/parameters/KindIfMatch'}
@@ -58,6 +60,7 @@ paths:
     delete:
       operationId: deleteKind
       summary: Delete a kind that has no resources
+      description: No other kind may name it. The audit action is `kind.delete`.
       parameters:
         - {name: kind, in: path, required: true, schema: {type: string}}
         - {$ref: '#/components/parameters/KindIfMatch'}

@@ -4,8 +4,13 @@ paths:
       operationId: undo
       summary: Take back what one actor did to resources in a span of time
       description: >-
-        An admin, an editor or an issuer's token undoes what it may change. Tenant headers narrow
-        that. A repeat finishes an interrupted undo.
+        An admin, an editor or an issuer's token may call this, but a system caller may not. The undo
+        covers the resources that the caller may change, in all the caller's tenants unless a header
+        names one. The answer is 410 if compaction has removed a version that it needs.
+        To undo no more than a dry run has shown, send the dry run's `until`, and send the ids of
+        its conflicts as `except`. After a 503, a part of the undo may be done. Repeat the request
+        with the same `until` to finish it. Do not send the same undo to two replicas at once,
+        because each would report the other's changes as conflicts.
       parameters:
         - name: dryRun
           in: query

@@ -26,6 +26,7 @@ TEST(OpenApiPageTest, ShowsEveryOperationAndSchema) {
   }
   EXPECT_THAT(page, HasSubstr("If-Match"));
   EXPECT_THAT(page, HasSubstr("Retry-After"));
+  EXPECT_THAT(page, HasSubstr("<p>A deletion applies to the resource"));
 }
 
 TEST(OpenApiPageTest, FetchesNothingAndRunsNothing) {
