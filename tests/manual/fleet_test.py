@@ -1,4 +1,4 @@
-"""The commands of each guide in docs/fleet work as they stand.
+"""The commands of each guide in docs/fleet, and of the reference of kinds, work as they stand.
 
 All blocks of `sh` on a page run in order, in one shell. A block of `shell` is only an illustration.
 """
@@ -29,7 +29,7 @@ class FleetPagesTest(unittest.TestCase):
                 reader.follow(step)
 
 
-for guide in (ROOT / "docs/fleet").glob("*.md"):
+for guide in (*(ROOT / "docs/fleet").glob("*.md"), ROOT / "docs/reference/kind-definition.md"):
     if guide.name not in TESTED_ELSEWHERE:
         setattr(FleetPagesTest, f"test_{guide.stem.replace('-', '_')}",
                 lambda self, path=guide: self.follow(path))

@@ -24,6 +24,7 @@ TABLES = ("resources", "resource_labels", "resource_conditions", "resource_refer
 ADAPTERS = ("validation", "dns", "pullsecret", "hypershift")
 SCHEMA = (ROOT / "tests/control_plane/import/hyperfleet_schema.sql").read_text()
 PAGE = (ROOT / "docs/fleet/sql-mirror.md").read_text()
+TABLES_PAGE = (ROOT / "docs/reference/mirror.md").read_text()
 KINDS = {"server": {"jwt": {"enabled": False}}, "extra_entities": [
     {"kind": "Link", "plural": "links",
      "references": [{"ref_type": "channel", "target_kind": "Channel"}]}]}
@@ -168,7 +169,7 @@ class MirrorTest(MirrorCase):
             self.assertNotIn(hashlib.sha256(token.encode()).hexdigest(), content)
         for name in names.split():
             self.assertTrue(self.mirror.rows(f"halo_mirror.{name}"), name)
-            self.assertIn(f"`{name}`", PAGE)
+            self.assertIn(f"`{name}`", TABLES_PAGE)
             self.assertIn("read-only", self.mirror.attempt(
                 f"insert into halo_mirror.{name} select * from halo_mirror.{name}"))
         for statement in "truncate %s", "delete from %s", "update %s set name = 'x'":

@@ -243,7 +243,7 @@ TEST(ResourceDocumentsTest, ARandomValueComesBackFromYamlAndFromJson) {
 
 TEST(ResourceDocumentsTest, TheManualNamesEveryCommandAndOption) {
   const std::string manual =
-      Must(api::ReadTextFile(HALO_SOURCE_ROOT "/docs/fleet/cli-resources.md"));
+      Must(api::ReadTextFile(HALO_SOURCE_ROOT "/docs/reference/commands.md"));
   api::cli::Command halo;
   api::cli::AddResourceCommands(halo);
   for (const api::cli::Command& command : halo.commands) {
