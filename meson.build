@@ -85,7 +85,7 @@ embed = files('tools/embed.py')
 subdir('tools/precompiled')
 subdir('migrations')
 subdir('engine')
-# The engine alone needs none of the libraries below (docs/library/building.md).
+# The engine alone needs none of the libraries below (docs/reference/library-build.md).
 if meson.is_subproject() or not get_option('server')
   subdir_done()
 endif

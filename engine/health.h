@@ -61,7 +61,7 @@ struct LostWrites {
   std::vector<std::string> streams = {};  // Those of your streams that have lost records.
 };
 
-// Whether the store has every write that was acknowledged (docs/operate/vouching.md).
+// Whether the store has every write that was acknowledged (docs/operate/restore.md).
 enum class HistoryState {
   kWhole,
   kKnownLoss,  // It lacks writes that a process or a snapshot had. Timers wait.

@@ -1,4 +1,4 @@
-// The routes of the console (docs/control-plane/console.md#routes).
+// The routes of the console (docs/openapi/control-plane.json).
 
 #pragma once
 

@@ -1,5 +1,5 @@
 // The replicas of the store and the latencies of this one
-// (docs/control-plane/console.md#the-engine).
+// (docs/reference/console-pages.md#replicas).
 
 #pragma once
 

@@ -1,5 +1,5 @@
 // Parking decides which requests may wait, by their number and by their bytes, and which large
-// bodies may be parsed (docs/operate/load.md).
+// bodies may be parsed (docs/operate/sizing.md).
 
 #pragma once
 

@@ -1,5 +1,5 @@
 // Places counts who uses a limit of the server, such as that on watches. It keeps the last places
-// for tenants that have few, and names the tenant that fills it (docs/operate/load.md).
+// for tenants that have few, and names the tenant that fills it (docs/operate/sizing.md).
 
 #pragma once
 

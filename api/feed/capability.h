@@ -1,4 +1,4 @@
-// Watches, and pages of the records of a stream (docs/fleet/watch.md).
+// Watches, and pages of the records of a stream (docs/fleet/history.md).
 
 #pragma once
 

@@ -1,4 +1,4 @@
-// WatchFilter decides which records a watch with `kind` or `search` sends (docs/fleet/watch.md).
+// WatchFilter decides which records a watch with `kind` or `search` sends (docs/fleet/history.md).
 //
 // It compares a resource before and after a record's whole transaction, as two lists would show it.
 // The verdict depends only on the journal, so it is the same on every replica and after a resume.

@@ -1,5 +1,5 @@
 // MemoryBudget divides the memory that clients can make a replica hold
-// (docs/operate/load.md#memory-for-clients). Each use has a share, so none can starve another.
+// (docs/operate/sizing.md#memory-for-clients). Each use has a share, so none can starve another.
 
 #pragma once
 

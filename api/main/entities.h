@@ -1,5 +1,5 @@
 // The kinds of resources in a configuration file: the list `entities`. Its keys are in
-// docs/fleet/configured-kinds.md.
+// docs/reference/kind-definition.md.
 //
 // Pure; never blocks.
 

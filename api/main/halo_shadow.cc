@@ -1,5 +1,5 @@
 // halo-shadow replays mirrored model requests to a control and a candidate
-// (docs/control-plane/shadow.md).
+// (docs/reference/halo-shadow.md).
 
 #include <csignal>
 #include <cstdio>

@@ -22,7 +22,7 @@ the set-up of an editor.
 - A *required* field must be there whenever the mapping around it is.
 - The third column says who acts on a field. Where it names *devices*, *gateways* or *other tools*,
   Halo only carries the value to them, in the snapshot and the API, and does not enforce it.
-  [halo-shadow](../control-plane/shadow.md) also reads routes, upstreams and prices.
+  [halo-shadow](../reference/halo-shadow.md) also reads routes, upstreams and prices.
 )";
 
 // Turns `a, b, c` into code spans with `last` before the last one.
@@ -145,7 +145,7 @@ std::string CarriedKeysSection() {
 ## Keys within carried sections
 
 Within [the sections that Halo does not
-enforce](../control-plane/policy.md#sections-that-halo-does-not-enforce),
+enforce](../reference/policy-loading.md#sections-that-halo-does-not-enforce),
 these keys have the type that gateways expect, wherever they stand. Any other key has the type that
 YAML gives it.
 

@@ -1,4 +1,4 @@
-// DeletionJob carries out the deletions whose delay has passed (docs/fleet/deletion-delay.md).
+// DeletionJob carries out the deletions whose delay has passed (docs/fleet/undo.md).
 //
 // Every replica runs it. Each step is judged again in its commit, so only one of them takes it.
 // A replica deletes only after it has itself been able to take an undo for some time.

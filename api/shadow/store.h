@@ -1,5 +1,5 @@
 // ShadowStore keeps the budget, the accepted jobs and the pairs of halo-shadow
-// (docs/control-plane/shadow.md).
+// (docs/reference/halo-shadow.md).
 //
 // A job is queued, then started, and ends as a pair or as lost. Only a queued job can pass to
 // another worker, so one reservation never pays for two runs. Amounts are billionths of a dollar.

@@ -1,4 +1,4 @@
-// SpecSchema is the compiled schema of one kind's specs (docs/fleet/schemas.md).
+// SpecSchema is the compiled schema of one kind's specs (docs/fleet/kinds.md).
 // Immutable, so thread-safe; never blocks.
 
 #pragma once

@@ -1,5 +1,5 @@
 // Finds the fields of a spec that its schema allows but does not list, which are often misspelled
-// (docs/fleet/schemas.md). Thread-safe; never blocks.
+// (docs/fleet/kinds.md). Thread-safe; never blocks.
 
 #pragma once
 

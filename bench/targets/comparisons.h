@@ -34,7 +34,7 @@ std::vector<Round> Interleave(const Effort& effort, const Side& halo, const Side
 
 // fleet.cc. Each also measures the other build, if there is one. The last has no baseline.
 // With kAllToOne, all clients use the first replica, as behind the balancer of
-// docs/operate/balancer.md.
+// docs/operate/postgres.md.
 enum class Crowd { kAll, kAllToOne, kOneClient };
 std::vector<Round> CompareFleetWithEtcd(const Effort& effort, FleetWork work, Crowd crowd);
 std::vector<Round> CompareFleetWithKubernetes(const Effort& effort, FleetWork work);

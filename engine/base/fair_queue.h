@@ -1,5 +1,5 @@
 // Tenants share a bounded resource in two ways: they take turns in a FairQueue, and HasPlace keeps
-// the last places for those who have few (docs/operate/load.md).
+// the last places for those who have few (docs/operate/sizing.md).
 
 #pragma once
 

@@ -1,5 +1,5 @@
 // TrustedClock gives the time to every job that removes data by age
-// (docs/operate/clocks.md).
+// (docs/operate/retention.md).
 //
 // It compares the store's clock with this machine's, and with the last trusted time plus the boot
 // time that has passed since. A checkpoint in the store carries that time over restarts and to

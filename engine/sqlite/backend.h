@@ -1,6 +1,6 @@
 // The file backend keeps every seam in one SQLite file, `halo.db`, which one process writes. It is
 // the embedded default of `halo-server serve`.
-// docs/operate/sqlite.md describes the files.
+// docs/reference/data-directory.md describes the files.
 
 #pragma once
 

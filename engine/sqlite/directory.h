@@ -1,5 +1,5 @@
 // Directory is the data directory: it checks the filesystem and the modes, and holds the lock.
-// docs/operate/sqlite.md lists its files. Thread-safe. Calls block on the disk.
+// docs/reference/data-directory.md lists its files. Thread-safe. Calls block on the disk.
 
 #pragma once
 

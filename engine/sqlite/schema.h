@@ -1,4 +1,4 @@
-// Creates and checks the tables of `halo.db`, which docs/operate/sqlite.md describes.
+// Creates and checks the tables of `halo.db`, which docs/reference/data-directory.md describes.
 
 #pragma once
 

@@ -13,7 +13,7 @@ class Connection;
 
 inline constexpr char kWalResetAdvice[] =
     "Install SQLite 3.51.3, 3.50.7, 3.44.6 or a later fix, or use `halo backup` instead "
-    "(docs/operate/sqlite.md).";
+    "(docs/reference/data-directory.md).";
 
 // `version` has the form of SQLITE_VERSION_NUMBER.
 bool HasWalResetBug(int version);

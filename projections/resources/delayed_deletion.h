@@ -1,4 +1,4 @@
-// The rules of deletions that wait for a kind's `deletion_delay` (docs/fleet/deletion-delay.md).
+// The rules of deletions that wait for a kind's `deletion_delay` (docs/fleet/undo.md).
 //
 // Pure functions, like those of projections/resources/rules.h.
 

@@ -1,5 +1,5 @@
 // How many bytes each tenant stores, and the cap on that
-// (docs/operate/load.md#cap-a-tenants-bytes).
+// (docs/operate/sizing.md#cap-a-tenants-bytes).
 
 #pragma once
 

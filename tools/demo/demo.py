@@ -1,6 +1,6 @@
 """Runs Halo with a small company, and with stand-ins for the programs around it.
 
-docs/control-plane/demo.md describes it.
+docs/control-plane/console.md describes it.
 usage: demo.py STATE_DIR SERVER serve --admin-token-file FILE [FLAG...]
 
 It empties STATE_DIR. With --database-url-file, which must name an empty database, it runs three

@@ -16,7 +16,7 @@ FLAGS = """\
 # Flags
 
 This page has the commands and flags of `halo-server` and `halo-shadow`. `--help` prints the same
-text, and `./dev openapi` generates the page from it. [Settings](../operate/settings.md) explains
+text, and `./dev openapi` generates the page from it. [Settings](../reference/settings.md) explains
 how to give a flag as a variable or in a file. A value in parentheses is the default.
 """
 HELP_FLAG = re.compile(r"^  -h,--help .*\n", re.MULTILINE)

@@ -1,4 +1,4 @@
-// `halo login`, `context` and `logout` (docs/control-plane/login.md).
+// `halo login`, `context` and `logout` (docs/control-plane/people.md).
 
 #include <algorithm>
 #include <array>

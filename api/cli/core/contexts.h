@@ -1,5 +1,5 @@
 // Keeps the servers that a user has logged in to, with their credentials
-// (docs/control-plane/login.md).
+// (docs/control-plane/people.md).
 //
 // One thread; the functions block on the disk.
 

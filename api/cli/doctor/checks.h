@@ -60,7 +60,7 @@ absl::Status CheckLineage(engine::Engine& store, const std::string& expected_id,
 inline constexpr char kDamageAdvice[] =
     "Keep the running replicas, and follow HaloCheckpointFault in docs/operations.md.";
 inline constexpr char kProgramDamageAdvice[] =
-    "Keep a copy, and restore a backup (docs/library/tools.md).";
+    "Keep a copy, and restore a backup (docs/library/running.md).";
 Finding FailedVerification();
 // Whether the stream is short enough to be read while servers use the store.
 bool IsShortStream(const engine::StreamTail& tail);

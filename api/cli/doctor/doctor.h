@@ -1,4 +1,4 @@
-// `halo doctor` looks at an installation and says what to do, worst first (docs/operate/doctor.md).
+// `halo doctor` looks at an installation and says what to do, worst first (docs/operate/monitoring.md).
 
 #pragma once
 

@@ -60,7 +60,7 @@ absl::Status JudgeHistory(engine::Engine& store, bool is_program, Findings& find
   if (state == engine::HistoryState::kWhole) {
     findings.Ok("history", sentence);
   } else {
-    findings.Warn("history", sentence, "See docs/operate/vouching.md.");
+    findings.Warn("history", sentence, "See docs/operate/restore.md.");
   }
   return absl::OkStatus();
 }

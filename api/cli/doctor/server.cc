@@ -71,7 +71,7 @@ void JudgeLimits(const std::string& name, Series series, Findings& findings) {
             absl::StrFormat(
                 "%s has %g %s, and its limit is %g plus a reserve; the largest user (%s) has %g",
                 name, used, of, limit, TenantIn(key).empty() ? "no tenant" : TenantIn(key), count),
-            "Ask that client's owner to slow it down, or revoke its token (docs/operate/load.md).");
+            "Ask that client's owner to slow it down, or revoke its token (docs/operate/sizing.md).");
       }
     } else if (const double cap = series["halo_tenant_max_bytes"];
                key.starts_with("halo_tenant_stored_bytes{") && cap > 0 &&
@@ -95,7 +95,7 @@ void JudgeMetrics(const std::string& name, Series series, Findings& findings) {
       {"halo_history_changes_total",
        {Grade::kWarn, "journal", name + " saw the store lose acknowledged writes",
         "Halo repeats the kills and revocations that a replica had seen. Look for others in an "
-        "audit sink or the old store (docs/operate/recovery.md). A restart ends this warning."}},
+        "audit sink or the old store (docs/operate/restore.md). A restart ends this warning."}},
       {"halo_recovery_open_losses",
        {Grade::kWarn, "journal", "a loss of writes is still open",
         "Run `halo recover`, and apply what you want back. `halo recover dismiss --all` closes the "

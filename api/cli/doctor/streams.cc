@@ -127,7 +127,7 @@ void CheckReportedFaults(engine::KeyValue& rows, Findings& findings) {
         streams.ok() && !streams->empty()) {
       findings.all.push_back(FailedVerification());
       findings.all.back().advice =
-          findings.Either(kDamageAdvice, "Run `halo journal verify` (docs/library/tools.md).");
+          findings.Either(kDamageAdvice, "Run `halo journal verify` (docs/library/running.md).");
     }
   }
 }

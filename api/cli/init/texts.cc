@@ -16,7 +16,7 @@ namespace api::cli::init {
 namespace {
 
 constexpr char kServerSettings[] =
-    R"(# The settings of `halo-server serve --config`; docs/operate/settings.md explains them.
+    R"(# The settings of `halo-server serve --config`; docs/reference/settings.md explains them.
 # A flag or a variable wins over this file. Restart the server after a change.
 server:
   host: @HOST@

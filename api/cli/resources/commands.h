@@ -1,4 +1,4 @@
-// The commands of `halo` on resources (docs/fleet/cli-resources.md). One thread; they block.
+// The commands of `halo` on resources (docs/fleet/files.md). One thread; they block.
 
 #pragma once
 

@@ -1,4 +1,4 @@
-// Reads the files that describe resources (docs/reference/resource-files.md). One thread.
+// Reads the files that describe resources (docs/reference/cli.md). One thread.
 
 #pragma once
 

@@ -46,7 +46,7 @@ struct Cover {
 };
 Cover CoverOf(const Tick& tick, const std::string& name);
 
-// These judge a running experiment (docs/control-plane/controller.md) or any rollout
+// These judge a running experiment (docs/control-plane/experiments.md) or any rollout
 // (docs/control-plane/rollouts.md), and submit its Reaction. After an error the subject's pending
 // entries stay in the outbox. After a success, those that it did not submit again are withdrawn.
 absl::Status TickExperiment(Tick& tick, const std::string& name);

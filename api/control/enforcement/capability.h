@@ -1,5 +1,5 @@
 // The routes through which applications and proxies obey Halo: OpenFeature's remote evaluation, and
-// forward authentication (docs/control-plane/enforcing.md).
+// forward authentication (docs/control-plane/kills.md).
 
 #pragma once
 

@@ -1,4 +1,4 @@
-// The kill switch: kills, the kill list, and its signed form (docs/control-plane/kill-list.md).
+// The kill switch: kills, the kill list, and its signed form (docs/control-plane/kills.md).
 
 #pragma once
 

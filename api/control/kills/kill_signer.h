@@ -1,5 +1,5 @@
 // KillSigner makes the signed kill list that gateways and devices get
-// (docs/control-plane/kill-list.md).
+// (docs/control-plane/kills.md).
 
 #pragma once
 

@@ -1,5 +1,5 @@
 // Hands a browser's session to `halo login`, in the manner of RFC 8628
-// (docs/control-plane/login.md).
+// (docs/control-plane/people.md).
 //
 // The command gets a long secret and a short code, and the store a row for each. A person spends
 // the code's row, and puts the answer into the secret's row, which the command then spends.

@@ -1,4 +1,4 @@
-// Reads signed pointers and releases (docs/control-plane/releases.md). A call that takes a Registry
+// Reads signed pointers and releases (docs/control-plane/devices.md). A call that takes a Registry
 // blocks within its limit. Content that is malformed or not signed by `key` fails with kDataLoss.
 
 #pragma once

@@ -1,4 +1,4 @@
-// The values that describe a ring's release (docs/control-plane/releases.md).
+// The values that describe a ring's release (docs/control-plane/devices.md).
 
 #pragma once
 

@@ -1,4 +1,4 @@
-// SCIM provisioning and the directory (docs/control-plane/scim.md).
+// SCIM provisioning and the directory (docs/control-plane/people.md).
 
 #pragma once
 

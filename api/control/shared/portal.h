@@ -1,4 +1,4 @@
-// Portal: the settings of `--portal-config` (docs/control-plane/portal.md).
+// Portal: the settings of `--portal-config` (docs/reference/portal-file.md).
 
 #pragma once
 

@@ -1,5 +1,5 @@
 // Provisioning: what the SCIM directory means for people and their devices
-// (docs/control-plane/scim.md).
+// (docs/control-plane/people.md).
 
 #pragma once
 

@@ -24,7 +24,7 @@ std::string MarkOfNamedGroups(const policy::Policy& policy) {
 }
 
 // 8 KiB hold the 200 ids of an Entra token, and leave room for the other claims. The other limits
-// are those that docs/reference/token-exchange.md promises to the readers of a credential.
+// are those that docs/openapi/control-plane.json promises to the readers of a credential.
 bool FitInCredential(const policy::Names& groups) {
   return groups.size() <= 512 &&
          std::ranges::all_of(groups,

@@ -1,4 +1,4 @@
-// ForgeSettings say how Halo calls the REST API of a forge (docs/control-plane/forges.md).
+// ForgeSettings say how Halo calls the REST API of a forge (docs/reference/forges.md).
 
 #pragma once
 

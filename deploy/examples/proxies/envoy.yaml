@@ -1,4 +1,4 @@
-# Envoy asks Halo before it passes a request to an application (docs/control-plane/proxies.md).
+# Envoy asks Halo before it passes a request to an application (docs/reference/reverse-proxies.md).
 # This recipe is untried: no test runs Envoy. Set the three addresses and the token, and check the
 # file with `envoy --mode validate -c envoy.yaml`. If Envoy checks your identity provider's tokens,
 # start Halo with --gateway-trust-subject, and remove "#login " from the lines that begin with it.

@@ -1,4 +1,4 @@
-# Traefik's install configuration for traefik-routes.yaml (docs/control-plane/proxies.md).
+# Traefik's install configuration for traefik-routes.yaml (docs/reference/reverse-proxies.md).
 # Run it in this folder with the token of --gateway-check-token-file:
 #   HALO_GATEWAY_TOKEN=$(cat gateway-token) traefik --configFile traefik.yaml
 global:

@@ -1,4 +1,4 @@
-# It uses the installed library, or else subprojects/halo.wrap (docs/library/building.md).
+# It uses the installed library, or else subprojects/halo.wrap (docs/reference/library-build.md).
 project('orders', 'cpp', default_options: ['cpp_std=c++20'])
 
 records = custom_target(input: 'orders.fbs', output: 'orders_generated.h',

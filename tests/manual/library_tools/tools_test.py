@@ -177,7 +177,7 @@ class WrongStoreTest(StoreCase):
             for command in commands:
                 done = self.assert_fails("", "halo", *command, *store.flags)
                 self.assertRegex(done.stdout + done.stderr, r"position 2\b|records orders:1-2")
-            self.assert_fails("docs/library/tools.md", "halo", "doctor", *store.flags)
+            self.assert_fails("docs/library/running.md", "halo", "doctor", *store.flags)
 
     def test_tools_find_a_missing_row_above_and_below_the_floor(self):
         for name, row in ("above", "101 and position = 2"), ("below", "102 and position = 4"):
