@@ -31,7 +31,7 @@ subdir('store')
 subdir('rocksdb')
 subdir('examples')
 
-# halo-engine is the library for other programs. docs/reference/library-build.md lists the same headers.
+# halo-engine is the library for programs. docs/reference/library-build.md lists its headers.
 public_headers = [
   'asio.h', 'audit.h', 'beast.h', 'call_hook.h', 'checkpoint.h', 'flat.h', 'freshness.h',
   'health.h', 'http_status.h', 'importer.h', 'job.h', 'json_api.h', 'matchers.h', 'metadata.h',

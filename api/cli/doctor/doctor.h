@@ -1,4 +1,4 @@
-// `halo doctor` looks at an installation and says what to do, worst first (docs/operate/monitoring.md).
+// `halo doctor` checks an installation and says what to do (docs/operate/monitoring.md).
 
 #pragma once
 

@@ -71,7 +71,7 @@ void JudgeLimits(const std::string& name, Series series, Findings& findings) {
             absl::StrFormat(
                 "%s has %g %s, and its limit is %g plus a reserve; the largest user (%s) has %g",
                 name, used, of, limit, TenantIn(key).empty() ? "no tenant" : TenantIn(key), count),
-            "Ask that client's owner to slow it down, or revoke its token (docs/operate/sizing.md).");
+            "Ask that client's owner to slow down, or revoke its token (docs/operate/sizing.md).");
       }
     } else if (const double cap = series["halo_tenant_max_bytes"];
                key.starts_with("halo_tenant_stored_bytes{") && cap > 0 &&

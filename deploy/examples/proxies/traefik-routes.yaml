@@ -1,4 +1,4 @@
-# Traefik asks Halo before it passes a request to an application (docs/reference/reverse-proxies.md).
+# Traefik asks Halo before it passes a request on (docs/reference/reverse-proxies.md).
 # Set the addresses under `services`. To log people in, start Halo with --gateway-trust-subject,
 # and remove one of these two marks from the lines that begin with it. "#sso " asks a login service
 # for the user and her groups. "#login " reads users.htpasswd.
