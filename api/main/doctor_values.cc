@@ -8,6 +8,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "api/common/faults.h"
 #include "api/common/json_path.h"
 #include "api/common/quoting.h"
 #include "api/common/text_file.h"
@@ -61,10 +62,10 @@ absl::Status InspectSection(const JsonValue& values, const std::string& key,
     return engine::DiskError("cannot check " + key);
   }
   const std::string path = "/proc/self/fd/" + std::to_string(file.get());
-  std::istringstream lines(Substitute(engine::MessageOf(read(path)), {{path + ": ", ""}}));
   // Only the pods have the files that a section names.
   static const RE2 of_pods("cannot (be read|read|load)");
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string& fault : FaultsOf(read(path))) {
+    const std::string line = Substitute(fault, {{path + ": ", ""}});
     (RE2::PartialMatch(line, of_pods) ? config.doubts : config.refusals)
         .push_back(absl::StrFormat("%s: %s: %s", config.values_file, key, line));
   }

@@ -70,8 +70,8 @@ void AddFormsAfterEscape(const SecretValues& secrets, std::vector<std::string>& 
   }
 }
 
-// Of a sequence that is unknown or has no end, the text stays. It may be the start of a secret,
-// whose rest the mask would not recognize.
+// Removes the escape sequences that it knows. It keeps the text of an unknown or unfinished one,
+// because that may be the start of a secret, and the mask would not recognize the rest alone.
 std::string WithoutSequences(std::string written) {
   static const RE2 sequence(R"(\x1b\[[0-?]*[ -/]*[@-~])"                 // Colours and moves.
                             R"(|\x1b[\]PX^_][^\a\x1b\n]*(?:\a|\x1b\\))"  // Links and titles.

@@ -75,7 +75,7 @@ absl::Status FindAuditEntry(engine::Journal& journal, engine::StreamId audit, st
         last - oldest >= kEntriesAtOnce ? last - kEntriesAtOnce + 1 : oldest;
     RETURN_IF_ERROR(SearchForHead(journal, audit, first, last, deadline, search));
     if (search.found > 0) {
-      // Whoever can append such an entry can edit the entries before the expected one.
+      // A forger could append an erasure to hide edits before the expected entry.
       return GUARD("redaction.expected-head", search.newest_voucher <= search.found)
                  ? absl::OkStatus()
                  : absl::FailedPreconditionError(absl::StrFormat(
